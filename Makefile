@@ -74,7 +74,7 @@ demo:
 # Kernels are built before pytest starts, so that their progress is visible.
 check: kernels := uml-plain
 check-slow: kernels := uml-plain uml-debug
-check-release: kernels := uml-plain uml-debug x86-debug sid-debug
+check-release: kernels := uml-plain uml-debug uml-smp-debug x86-debug sid-debug
 
 quick check check-slow check-release:
 	@scripts/deps $@

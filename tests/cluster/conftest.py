@@ -24,6 +24,9 @@ PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
 # No module needs patching: the DLM that is built for vcs_dlm already includes all patches.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
 
+# The only variant in real time that also runs the tests that are not portable.
+UML_SMP = 'uml-smp-patched-dlm'
+
 # Other kernels and machines that a test can be repeated on.
 VARIANTS = {
     'debug': {'kernel': 'uml-debug'},
@@ -37,6 +40,7 @@ VARIANTS = {
     'debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'kernel': 'uml-debug'},
     'smp-debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'mode': 'qemu', 'cpus': 2,
                               'kernel': 'x86-debug'},
+    UML_SMP: {**PATCHED_DLM_AND_GFS2, 'mode': 'realtime', 'cpus': 2, 'kernel': 'uml-smp-debug'},
     'trixie-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
     'kernel-dlm': KERNEL_DLM,
     'debug-kernel-dlm': {**KERNEL_DLM, 'kernel': 'uml-debug'},
@@ -49,7 +53,7 @@ VARIANTS = {
 RELEASE_VARIANTS = {
     True: ('qemu', 'smp-debug', 'sid', 'patched-dlm', 'mixed-dlm', 'smp-debug-patched-dlm',
            'kernel-dlm', 'smp-debug-kernel-dlm'),
-    False: ('debug', 'patched-dlm', 'mixed-dlm', 'debug-patched-dlm', 'kernel-dlm',
+    False: ('debug', 'patched-dlm', 'mixed-dlm', 'debug-patched-dlm', UML_SMP, 'kernel-dlm',
             'debug-kernel-dlm'),
 }
 
@@ -110,7 +114,7 @@ def apply_variant(needs, variant, any_dlm, any_manager):
         changes['patched'] = tuple(dict.fromkeys((*needs.patched, *changes['patched'])))
     elif 'patched' in changes and not needs.patched:
         return None
-    if variant.startswith(('debug', 'realtime')) and needs.mode == 'qemu':
+    if variant.startswith(('debug', 'realtime', 'uml')) and needs.mode == 'qemu':
         return None
     # A test that asks for sid needs a feature of the newest kernel, so never give it an older one.
     if needs.kernel == 'sid' and changes.get('kernel') == 'x86-debug' and needs.dlm:
@@ -136,7 +140,7 @@ def configurations(node):
         for variant in None, *VARIANTS:
             name = '-'.join(filter(None, (provider, variant))) or 'default'
             changed = apply_variant(needs, variant, any_dlm, any_manager) if variant else needs
-            if not changed or (changed.mode != needs.mode and not portable):
+            if not changed or (changed.mode != needs.mode and not portable and variant != UML_SMP):
                 continue
             if name in tiers:
                 tier = tiers.pop(name)

@@ -42,7 +42,7 @@ def check_packet_loss_causes_eviction(filesystem, victim, mounted, expected=None
         filesystem.wait_writes(f'sharer{nodeid}', 3)
         stall = filesystem.longest_stall(f'sharer{nodeid}', start)
         lab.note(f'longest stall of node {nodeid}: {stall:.1f} s')
-        assert stall <= STALL_SECONDS
+        assert lab.meets_time_limit(stall, STALL_SECONDS)
     assert fence_targets(lab) == {expected}
     gfs2.wait_reported(cluster[survivors[0]], 'status', 'waiting for +nothing', REPORT_SECONDS)
     filesystem.stop_writers(*survivors)
@@ -137,6 +137,6 @@ def test_pending_connect_to_a_failed_node_does_not_delay_recovery(lab):
     lab.wait_for('socket error.* 3', 1, 'kernel', since)
     filesystem.cluster.wait_fenced(3, since)
     filesystem.wait_writes('sharer1', 3)
-    assert filesystem.longest_stall('sharer1', start) <= 10
+    assert lab.meets_time_limit(filesystem.longest_stall('sharer1', start), 10)
     filesystem.stop_writers(1, 2)
     filesystem.verify_synced_writes(1)

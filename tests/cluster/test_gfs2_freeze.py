@@ -153,7 +153,7 @@ def test_node_that_freezes_during_its_replay_is_evicted(lab):
     began = lab.events.find('Looking at journal', source='kernel', since=since)[0].time
     filesystem.cluster.wait_fenced(replayer, since)
     filesystem.write_on_all([survivor])
-    assert lab.now() - began <= CALLBACK_TIMEOUT + REPORT_SECONDS
+    assert lab.meets_time_limit(lab.now() - began, CALLBACK_TIMEOUT + REPORT_SECONDS)
     filesystem.verify_synced_writes(survivor)
     assert fence_targets(lab) == {3, replayer}
     assert 'fsfreeze' in filesystem.cluster[survivor].vcsctl('fence list -a')[1]

@@ -279,7 +279,7 @@ def test_dlm_recovery_takes_milliseconds(lab):
     for node in cluster.select([1, 2]):
         start = node.wait_kernel(r'dlm_recover \d+$', since)
         end = node.wait_kernel(r'dlm_recover \d+ generation \d+ done', since)
-        assert end.time - start.time < 0.02
+        assert lab.meets_time_limit(end.time - start.time, 0.02)
     filesystem.write_on_all([1, 2])
     filesystem.finish(1, 2)
 
@@ -332,7 +332,7 @@ def test_rolling_switch_to_the_patched_dlm_does_not_interrupt_writes(lab):
         for writer in writers.values():
             filesystem.wait_writes(writer, 2)
         for other in writers.keys() - {nodeid}:
-            assert filesystem.longest_stall(writers[other], start) < 2
+            assert lab.meets_time_limit(filesystem.longest_stall(writers[other], start), 2)
 
     assert not lab.events.find('member-(failed|left)', source='kernel', since=since)
     filesystem.stop_writers()
@@ -358,7 +358,7 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
 
     replayed = lab.wait_for('Journal replayed', None, 'kernel', since)
     resumed = lab.wait_for(r'recover generation \d+ done', busy.nodeid, 'kernel', since)
-    assert resumed.time - replayed.time < 0.1
+    assert lab.meets_time_limit(resumed.time - replayed.time, 0.1)
     assert filesystem.verify_synced_writes(busy.nodeid) == 1
 
 

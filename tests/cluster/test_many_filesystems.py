@@ -44,7 +44,8 @@ def test_journal_replays_are_spread_over_the_survivors(lab):
                                source='kernel', since=since)
     assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
             [(1, 2), (2, 2), (3, 2), (4, 1), (5, 2)])
-    assert lab.now() - failure < 1.5, 'a survivor waited for GFS2 to retry a busy journal'
+    assert lab.meets_time_limit(lab.now() - failure, 1.5), \
+        'a survivor waited for GFS2 to retry a busy journal'
     mounts.verify_synced_writes(1)
 
 

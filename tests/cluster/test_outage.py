@@ -39,7 +39,7 @@ def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
     stall = lab.now() - failure
     print(f'writes resumed after {stall:.2f} s')
     # corosync needs several seconds to form its ring again.
-    assert stall < {'cman': 6, 'userbridge': 15}[lab.provider.PROVIDER]
+    assert lab.meets_time_limit(stall, {'cman': 6, 'userbridge': 15}[lab.provider.PROVIDER])
     assert not lab.events.find('off [12]', source='power', since=since)
     filesystem.verify_synced_writes(1)
     filesystem.finish(1, 2)

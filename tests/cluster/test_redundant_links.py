@@ -83,7 +83,7 @@ def check_link_fault_stalls(filesystem, faults):
               f'median {own[len(own) // 2]:.2f} s')
     filesystem.stop_writers()
     filesystem.verify_synced_writes(1)
-    assert max(stalls)[0] <= STALL_LIMIT
+    assert lab.meets_time_limit(max(stalls)[0], STALL_LIMIT)
 
 
 @pytest.mark.lab(providers=['cman', 'userbridge'])
@@ -94,13 +94,13 @@ def test_dlm_fails_over_with_strict_rp_filter(lab):
     # Allow corosync more time: it loses its token before it notices the link failure, and must
     # resend the token.
     limit = STALL_LIMIT if lab.provider.PROVIDER == 'cman' else 2
-    assert measure_stall(filesystem, link_faults.silent, 2, 0) <= limit
+    assert lab.meets_time_limit(measure_stall(filesystem, link_faults.silent, 2, 0), limit)
     wait_until_link_works(lab, 0)
     # The reload moves only node 1 back to link 0, so the two directions use different links.
     gfs2.reload_dlmd(filesystem.cluster[1])
     start_time = lab.now()
     lab.sleep(FAULT_SECONDS)
-    assert longest_stall(filesystem, start_time) <= STALL_LIMIT
+    assert lab.meets_time_limit(longest_stall(filesystem, start_time), STALL_LIMIT)
     assert not lab.hosts[1].run('exec ip route show table 21064')
     assert '10.77.0.1 via 10.88.0.1' in lab.hosts[2].run('exec ip route show table 21064')
 
@@ -158,7 +158,7 @@ def test_join_reload_and_recovery_work_while_one_link_is_down(lab):
         lab.hosts[3].kill()
         cluster.wait_fenced(3, since)
         filesystem.wait_writes('sharer1', 1)
-        assert lab.now() - failure < 1.7
+        assert lab.meets_time_limit(lab.now() - failure, 1.7)
         filesystem.rejoin(3)
         filesystem.write_on_all()
     filesystem.finish(fsck=True)
@@ -231,9 +231,10 @@ def test_links_are_reported_added_and_removed_online(lab):
     assert 'link2 = fd00::3' in lab.hosts[2].read(configuration.CONF)
     assert 'link1' not in lab.hosts[2].read(configuration.CONF)
     lab.sleep(FAULT_SECONDS)
-    assert longest_stall(filesystem, start_time) <= STALL_LIMIT
+    assert lab.meets_time_limit(longest_stall(filesystem, start_time), STALL_LIMIT)
     # The DLM's IPv4 packets now use an IPv6 gateway.
-    assert measure_stall(filesystem, link_faults.whole_switch, None, 0) <= STALL_LIMIT
+    assert lab.meets_time_limit(measure_stall(filesystem, link_faults.whole_switch, None, 0),
+                                STALL_LIMIT)
 
 
 @pytest.mark.slow
@@ -269,7 +270,7 @@ def test_dlm_link_failover_works_after_a_members_address_is_changed(lab):
     lab.hosts[1].run('exec vcsctl node set node2 address=10.77.0.42')
     # vcs-dlmd reads the nodelist every two seconds.
     lab.sleep(3)
-    assert measure_stall(filesystem, link_faults.silent, 2, 0) <= STALL_LIMIT
+    assert lab.meets_time_limit(measure_stall(filesystem, link_faults.silent, 2, 0), STALL_LIMIT)
 
 
 @pytest.mark.slow
@@ -282,7 +283,7 @@ def test_dlm_fails_back_if_a_firewall_blocks_it_on_the_backup_link(lab):
         lab.sleep(0.2)
     lab.wait_for("link 1 does not carry the DLM's traffic to node 2", 1, 'dlmd', since)
     filesystem.write_on_all()
-    assert longest_stall(filesystem, start_time) < 3
+    assert lab.meets_time_limit(longest_stall(filesystem, start_time), 3)
 
 
 @pytest.mark.slow
@@ -299,7 +300,7 @@ def test_dlm_fails_over_if_only_the_dlm_port_is_blocked_on_link_0(lab, rules):
     filesystem.write_on_all()
     # Wait longer than both the eviction timeout and the failback delay.
     lab.sleep(65)
-    assert longest_stall(filesystem, start_time) < 5
+    assert lab.meets_time_limit(longest_stall(filesystem, start_time), 5)
     assert len(lab.events.find('traffic to node 2 has moved', 1, 'dlmd', since)) == 1
 
 

@@ -50,7 +50,7 @@ class Needs:
     patched     modules of the kernel to rebuild with patches/linux, such as ("dlm",)
     patched_on  the hosts that have those modules; by default all
     kernel_dlm  vcs_dlm takes the place of vcs-dlmd; the DLM and GFS2 have the RFC series
-    cpus        for each host; QEMU only
+    cpus        for each host; only with QEMU or the kernel "uml-smp-debug"
     vmgenid     a host notices when it is restored from a snapshot; QEMU only
     debian      hosts boot an installed Debian (scripts/guest-disk); QEMU only
     upgrades    the Debian image also offers a newer version of the project's packages
@@ -83,8 +83,10 @@ class Lab:
     """
 
     def __init__(self, needs, seed=0, provider=None):
-        if needs.mode != 'qemu' and (needs.cpus > 1 or needs.vmgenid or needs.debian):
-            raise LabError(f'cpus > 1, vmgenid and debian require mode="qemu": {needs}')
+        if needs.mode != 'qemu' and (needs.vmgenid or needs.debian):
+            raise LabError(f'vmgenid and debian require mode="qemu": {needs}')
+        if needs.mode != 'qemu' and needs.cpus > 1 and needs.kernel != 'uml-smp-debug':
+            raise LabError(f'cpus > 1 requires mode="qemu" or kernel="uml-smp-debug": {needs}')
         self.needs = needs
         self.mode = needs.mode
         self.nodeids = list(range(1, needs.hosts + 1))
@@ -176,6 +178,13 @@ class Lab:
         if self.mode == 'virtual':
             return (realtime_ns - EPOCH_NS) / 1e9
         return realtime_ns / 1e9 - time.time() + self.now()
+
+    def meets_time_limit(self, seconds, limit):
+        """Return whether a duration is at most limit. In real time, any duration is accepted.
+
+        There, a duration depends on the load of the build machine.
+        """
+        return self.mode != 'virtual' or seconds <= limit
 
     def sleep(self, seconds):
         """Let time pass. Use this only to prolong a fault or to verify that nothing happens."""

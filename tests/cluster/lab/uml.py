@@ -41,12 +41,15 @@ class UmlHost(Host):
         if disk and lab.mode == 'virtual':
             environment['LAB_HOLD'] = str(lab.disk.hold_file_path(self.nodeid))
 
-        # Pin the host to one CPU: each of its system calls switches between processes of the build
+        # Pin a host with one CPU: each of its system calls switches between processes of the build
         # machine, which is faster on a single CPU.
         cpus = sorted(os.sched_getaffinity(0))
-        # setarch -R: with address randomization, the heap could overlap the host's memory. exec -a:
-        # User-mode Linux reboots by executing argv[0], so a nonexistent path makes a reboot exit.
-        args = ['taskset', '-c', cpus[self.nodeid % len(cpus)], 'setarch', '-R', 'bash', '-c',
+        if lab.needs.cpus == 1:
+            cpus = [cpus[self.nodeid % len(cpus)]]
+        # setarch -R: with address randomization, the heap could overlap the host's memory.
+        # exec -a: User-mode Linux reboots by executing argv[0], so a nonexistent path makes a
+        # reboot exit.
+        args = ['taskset', '-c', ','.join(map(str, cpus)), 'setarch', '-R', 'bash', '-c',
                 f'ulimit -c 0; LD_PRELOAD={process.BUILD}/uml_preload.so exec -a /reboot "$@"',
                 'bash', self.kernel.image, f'mem={lab.memory}M',
                 f'initrd={initramfs.build(self.kernel, lab.software)}',
@@ -58,6 +61,8 @@ class UmlHost(Host):
                 'lpj=1000000', *lab.kernel_arguments, f'LAB_DIR={lab.directory}']
         if lab.needs.persistent:
             args.append(f'ubdbcdt={self._local_disk_path()}')
+        if lab.needs.cpus > 1:
+            args += [f'ncpus={lab.needs.cpus}', 'seccomp=on']
         if lab.mode == 'virtual':
             args.append(f'time-travel=ext:{lab.directory}/clock{self.nodeid}')
         return self._start_process(args, [*wires, disk], [agent_fd, terminal_fd],
