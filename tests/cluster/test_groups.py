@@ -463,7 +463,8 @@ def test_kernel_consumer_waits_for_the_join_and_is_notified_of_quorum_changes(la
     for node in cluster:
         node.leave(force=True)
         node.wait_event('state', since, state='left')
-    wait_for_template_consumer_message(cluster, f'ended with error -{errno.ECONNABORTED}', since)
+    wait_for_template_consumer_message(cluster, f'listener ended with error -{errno.ECONNABORTED}',
+                                       since)
     lab.network.heal()
     cluster.join()
     lab.wait_for('consumer_template: new group', source='kernel', since=since)
