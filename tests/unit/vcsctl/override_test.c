@@ -22,7 +22,7 @@ static const char *distrusted_device;
 static unsigned int watched_seconds;
 static uint32_t declared_off;
 static char agent_runs[256];
-static json_t *groups;
+static json_t *groups, *members;
 static struct nodelist kernel_nodelist;
 static bool is_quorate;
 /* The ID of the node that replies to pings, and of the node that sends packets; 0 for none. */
@@ -34,6 +34,8 @@ static int pinged_family;
 json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
 			       struct vcs_error *e)
 {
+	if (cmd == VCS_CMD_GET_NODE && members)
+		return json_incref(members);
 	return cmd == VCS_CMD_GET_GROUP && groups ? json_incref(groups) : json_array();
 }
 
@@ -324,10 +326,10 @@ static void outdated_fence_conf_is_not_used(void **state)
 }
 
 /*
- * Returns the result of an override for node 3. The local node is in @group, and its own fence
- * device has the given @type.
+ * Returns the result of an override for node 3. Node @survivor is in @group, and its fence device
+ * has the given @type. The local node is node 1.
  */
-static int override_with_local_device(const char *type, const char *group)
+static int override_with_survivor(int survivor, const char *type, const char *group)
 {
 	FILE *file = fopen("fence.conf", "we");
 	struct vcsctl ctl = { 0 };
@@ -336,9 +338,10 @@ static int override_with_local_device(const char *type, const char *group)
 
 	assert_non_null(file);
 	fprintf(file, "[device own]\nagent=/bin/false\ntype=%s\n[device left]\nagent=/bin/true\n"
-		"[node 1]\nown.plug=on\nlevel=own\n[node 3]\nleft.plug=off\nlevel=left\n", type);
+		"[node %d]\nown.plug=on\nlevel=own\n[node 3]\nleft.plug=off\nlevel=left\n", type,
+		survivor);
 	fclose(file);
-	groups = json_pack("[{s:s, s:i}]", "listener", group, "nodeid", 1);
+	groups = json_pack("[{s:s, s:i}]", "listener", group, "nodeid", survivor);
 	agent_runs[0] = '\0';
 	ret = override_verify_nodes_off(&ctl, "./alpha.conf", &nodeid, 1);
 	json_decref(groups);
@@ -348,12 +351,23 @@ static int override_with_local_device(const char *type, const char *group)
 
 static void override_is_refused_if_local_gfs2_may_be_storage_fenced(void **state)
 {
-	assert_int_equal(override_with_local_device("storage", "dlm:visible"), VCSCTL_OK);
+	assert_int_equal(override_with_survivor(1, "storage", "dlm:visible"), VCSCTL_OK);
 	is_quorate = false;
-	assert_int_equal(override_with_local_device("storage", "dlm:visible"), VCSCTL_ERROR);
+	assert_int_equal(override_with_survivor(1, "storage", "dlm:visible"), VCSCTL_ERROR);
 	assert_string_equal(agent_runs, "");
-	assert_int_equal(override_with_local_device("storage", "guests"), VCSCTL_OK);
-	assert_int_equal(override_with_local_device("power", "dlm:visible"), VCSCTL_OK);
+	assert_int_equal(override_with_survivor(1, "storage", "guests"), VCSCTL_OK);
+	assert_int_equal(override_with_survivor(1, "power", "dlm:visible"), VCSCTL_OK);
+}
+
+static void override_is_refused_if_live_peer_may_be_storage_fenced(void **state)
+{
+	is_quorate = false;
+	assert_int_equal(override_with_survivor(2, "storage", "dlm:visible"), VCSCTL_OK);
+	members = json_pack("[{s:i, s:s}]", "nodeid", 2, "node_state", "member");
+	assert_int_equal(override_with_survivor(2, "storage", "dlm:visible"), VCSCTL_ERROR);
+	assert_int_equal(override_with_survivor(2, "power", "dlm:visible"), VCSCTL_OK);
+	json_decref(members);
+	members = NULL;
 }
 
 static int reset_cluster(void **state)
@@ -397,6 +411,7 @@ int main(void)
 		TEST(override_is_refused_if_any_node_sends_packets),
 		TEST(outdated_fence_conf_is_not_used),
 		TEST(override_is_refused_if_local_gfs2_may_be_storage_fenced),
+		TEST(override_is_refused_if_live_peer_may_be_storage_fenced),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
