@@ -81,7 +81,7 @@ class Disk(UnloggedDisk):
 
         The writes wait in the disk server, as they would in a slow storage network, and take effect
         even if the host dies meanwhile. User-mode Linux sends only the first delayed write to the
-        server. In real-time mode, that write also blocks all other I/O of the host.
+        server. In real time with one CPU, that write also blocks all other I/O of the host.
         """
         self.hold_file_path(nodeid).write_bytes(struct.pack('=QQ', offset, length))
         self._command('hold', nodeid, *([offset, length] if length else []))

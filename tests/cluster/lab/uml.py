@@ -38,7 +38,8 @@ class UmlHost(Host):
         environment |= zip(('LAB_WIRE', 'LAB_WIRE2'), (str(wire.fileno()) for wire in wires))
         if disk:
             environment |= {'LAB_NBD': str(disk.fileno()), 'LAB_DISK': str(lab.disk.path)}
-        if disk and lab.mode == 'virtual':
+        # Only in these two cases does the disk driver retry a delayed write; see uml_preload.c.
+        if disk and (lab.mode == 'virtual' or lab.needs.cpus > 1):
             environment['LAB_HOLD'] = str(lab.disk.hold_file_path(self.nodeid))
 
         # Pin a host with one CPU: each of its system calls switches between processes of the build

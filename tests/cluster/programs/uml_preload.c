@@ -4,8 +4,9 @@
  *
  *   LAB_NBD    a connection to the disk server, past the handshake. I/O to the
  *              file LAB_DISK goes there, so that it is logged as QEMU's is.
- *   LAB_HOLD   in virtual time: a file that exists while the server holds this
- *              host's writes, and contains the offset and length of the range.
+ *   LAB_HOLD   a file that exists while the server holds this host's writes,
+ *              and contains the offset and length of the range. Set it only
+ *              if ubd retries a write that fails with EAGAIN.
  *   LAB_WIRE   the connection to the switch, which must survive "ifdown".
  *   LAB_WIRE2  the same for the second network card, if there is one.
  *
