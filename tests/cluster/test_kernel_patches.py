@@ -542,6 +542,22 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
 
 
 @with_vcs_dlmd
+@with_vcs_dlmd
+@pytest.mark.lab(patched=('gfs2',))
+def test_write_during_a_thaw_causes_no_withdrawal(lab):
+    for host in lab.hosts.values():
+        host.use_kernel_patch('gfs2', 'slow-thaw')
+    filesystem = gfs2.Gfs2(Cluster(lab)).start()
+    filesystem.start_shared_writers()
+    since = lab.cursor()
+    lab.hosts[1].run(f'fsfreeze --freeze {gfs2.MOUNT_POINT} && sleep 1 && '
+                     f'fsfreeze --unfreeze {gfs2.MOUNT_POINT}')
+    assert not lab.events.find('withdraw', source='kernel', since=since)
+    for nodeid in lab.nodeids:
+        filesystem.wait_writes(f'sharer{nodeid}', 10)
+    filesystem.finish()
+
+
 @with_kasan
 def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
