@@ -212,6 +212,7 @@ static int request_nodelist_change(struct sim *sim, struct sim_inc *inc, struct 
 	list->two_node = cman_set_weight(left) == 2 && cman_sum_votes(list, left) == 2 &&
 			 list->node[cman_set_first(left)].votes == 1 && sim->seed % 3;
 	sim_feed_event(sim, inc, &event);
+	sim->was_forced |= force_nodelist && !sim->actions.result;
 	return sim->actions.result;
 }
 
@@ -457,7 +458,7 @@ static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_
 {
 	const struct cman_nodelist *list = &sim->newest;
 
-	return cman_has_removal_notice(inc->sm) && (list->forced || sim->forced_quorum_undone) &&
+	return cman_has_removal_notice(inc->sm) && sim->was_forced &&
 	       (sim_indexes_to_machines(sim, list, cman_configured_nodes(list)) &
 		BIT_ULL(inc->node));
 }
@@ -487,26 +488,41 @@ static void confirm_removed_node_off(struct sim *sim, struct sim_inc *inc)
 }
 
 /*
- * Called when @inc has refused a nodelist that was installed by forcing quorum. As the manual
- * advises, stop the machines that have adopted the forced nodelist, and give them the nodelist of
- * @inc.
+ * Returns true if @inc waits for a node that has a different forced nodelist with the same version.
+ * This happens if a second survivor forces a nodelist before it has stored the first one.
  */
-static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
+static bool waits_for_other_forced_nodelist(struct sim *sim, const struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
+	u32 nodeid = inc->sm->bootstrap.reported.unknown_nodeid;
+	const struct sim_inc *other;
+
+	if (inc->sm->role != CMAN_ROLE_DISCOVERING || !nodeid || !list->forced)
+		return false;
+	other = sim_current_incarnation(sim, sim_node_index(sim, nodeid));
+	return other && other->sm->config.nodes.version == list->version &&
+	       other->sm->options.nodelist_digest != inc->sm->options.nodelist_digest;
+}
+
+/*
+ * As the manual advises, stop the machines that have the forced nodelist @version or a later one,
+ * and give them the nodelist of @inc.
+ */
+static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc, u64 version)
+{
+	const struct cman_nodelist own = inc->sm->config.nodes, *list = &own;
 	u64 adopters = 0;
 	u32 i;
 
 	if (list->version <= sim->forced_from)
 		model_fail("T5: incarnation %u refuses a successor of its nodelist", inc->id);
 	model_cover("forced quorum undone", 1);
-	sim->forced_quorum_undone = true;
 	sim->newest = *list;
 	for (i = 0; i < sim->n; i++) {
 		struct cman_nodelist *disk = &sim->machines[i].disk;
 		struct sim_inc *other = sim_current_incarnation(sim, i);
 
-		if ((other ? other->sm->config.nodes.version : disk->version) >= inc->refused) {
+		if ((other ? other->sm->config.nodes.version : disk->version) >= version) {
 			adopters |= BIT_ULL(i);
 			sim_crash(sim, i);
 			*disk = *list;
@@ -527,8 +543,8 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 /*
  * Resolve the situations that need an administrator: a tie between joint nodelists during
  * bootstrap, a node that would have to fence itself, a reactivated node that still obeys its
- * removal notice, a removed node that was last seen as a member, and a quorum that was forced from
- * an outdated nodelist.
+ * removal notice, a removed node that was last seen as a member, a quorum that was forced from an
+ * outdated nodelist, and two nodelists that were forced independently.
  */
 static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 {
@@ -548,7 +564,9 @@ static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 	} else if (waits_for_stopped_removed_node(sim, inc)) {
 		confirm_removed_node_off(sim, inc);
 	} else if (inc->refused > inc->sm->config.nodes.version) {
-		undo_forced_quorum(sim, inc);
+		undo_forced_quorum(sim, inc, inc->refused);
+	} else if (waits_for_other_forced_nodelist(sim, inc)) {
+		undo_forced_quorum(sim, inc, inc->sm->config.nodes.version);
 	}
 }
 

@@ -233,7 +233,7 @@ struct sim {
 	u64 disaster_ms;	/* when the majority was lost, or a nodelist last forced */
 	u64 forced;		/* version of a forced nodelist that is not yet stored */
 	u64 forced_from;	/* lowest nodelist version from which quorum was forced */
-	bool forced_quorum_undone;
+	bool was_forced;	/* quorum or a nodelist has been forced at least once */
 	bool must_wipe;		/* the forced nodelist is based on an outdated version */
 	struct cman_config config;
 	struct sim_heap heap;
