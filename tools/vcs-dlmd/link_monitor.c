@@ -130,7 +130,8 @@ static bool link_is_retransmitting(const struct link *link, int nr_conns)
 
 static bool link_has_working_conn(const struct link *link, int nr_conns)
 {
-	return link->is_needed && nr_conns > 0 && !link_is_stalled_or_unconnected(link, nr_conns) &&
+	return has_address && link->is_needed && nr_conns > 0 &&
+	       !link_is_stalled_or_unconnected(link, nr_conns) &&
 	       !link_is_retransmitting(link, nr_conns);
 }
 
