@@ -542,7 +542,6 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
 
 
 @with_vcs_dlmd
-@with_vcs_dlmd
 @pytest.mark.lab(patched=('gfs2',))
 def test_write_during_a_thaw_causes_no_withdrawal(lab):
     for host in lab.hosts.values():
@@ -558,6 +557,7 @@ def test_write_during_a_thaw_causes_no_withdrawal(lab):
     filesystem.finish()
 
 
+@with_vcs_dlmd
 @with_kasan
 def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)

@@ -587,7 +587,7 @@ def test_host_cannot_take_another_node_id_by_changing_its_address(lab, nodes):
     host.run('ip address flush dev eth0; ip address add 10.77.0.3/24 dev eth0')
     status, output = host.try_run('vcsctl cluster up lab --no-wait')
     old, new = (' (b)', ' (c)') if '=' in nodes else ('', '')
-    assert status and f'was [node 2]{old}, but now has the address of [node 3]{new}' in output
+    assert status and f'as [node 2]{old}, but now has the address of [node 3]{new}' in output
 
     # A host that is removed and added again gets a new node ID.
     host.run("sed -i 's/node 2/node 4/' /etc/vcs/lab.conf && vcsctl cluster up lab --no-wait")

@@ -107,7 +107,7 @@ def test_documented_command_diagnoses_a_failed_join(lab):
     assert_join_fails('different key', f'FAIL node3 {KEY} has a different key')
     lab.network.block_port(5440, (1, 3), (2, 3))
     assert_join_fails('missing: node1, node2',
-                      'missing: node1, node2; vcs@lab is running on node1, node2; '
+                      'missing: node1, node2; vcs@lab is running on node1, node2. '
                       '[^;]* open UDP port 5440',
                       misleading='fence confirm|different key')
     lab.network.heal()
