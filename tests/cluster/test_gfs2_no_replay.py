@@ -270,7 +270,10 @@ def test_status_reports_why_an_unmount_and_mounts_are_blocked(lab):
     # The unmount and both mounts must complete once the journal is replayed, long before the DLM's
     # shutdown timeout.
     delayed = unmount, mount_of_other, mount
-    assert all(job.running for job in delayed)
+    assert mount.running
+    # Newer kernels abandon the DLM's shutdown after five seconds.
+    if lab.kernel.release.startswith('6.1.'):
+        assert unmount.running and mount_of_other.running
     filesystem.restore_device(1)
     for job in delayed:
         job.result(30)
