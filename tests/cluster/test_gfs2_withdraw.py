@@ -167,3 +167,17 @@ def test_withdrawal_during_another_nodes_mount_loses_no_write(lab):
     filesystem.stop_writers(1)
     filesystem.unmount(1, 3)
     cluster.leave()
+
+
+@pytest.mark.slow
+def test_journal_of_a_withdrawn_node_is_replayed(lab):
+    """Since Linux 6.18, GFS2 replays that journal only if the DLM is told to recover the node."""
+    if gfs2.crashes_after_withdrawal(lab.hosts[2]):
+        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
+    filesystem = gfs2.Gfs2(Cluster(lab), options=NO_STATFS_SYNC).start(1, 2)
+    filesystem.create_file_only_in_journal(2)
+    since = lab.cursor()
+    start_withdrawal(lab.hosts[2]).result(120)
+    # Linux 7.2 crashes if another node requests a shared lock earlier; see kernel-bugs.rst.
+    filesystem.cluster[2].wait_kernel('[Ff]ile system withdrawn', since)
+    assert filesystem.verify_synced_writes(1) == 1

@@ -193,22 +193,35 @@ find_member(const struct dlm_members *list, uint32_t nodeid)
 	return NULL;
 }
 
+static bool node_has_withdrawn(const struct vcs_change *change, uint32_t nodeid)
+{
+	for (size_t i = 0; i < change->nr_failed; i++)
+		if (change->failed[i].nodeid == nodeid && change->failed[i].withdrawn)
+			return true;
+	return false;
+}
+
 /*
- * Remove @m from configfs, unless it is in @new_members. Since Linux 6.18, the DLM detects a
- * departure only from the rmdir, and forgets the departure if the lockspace is stopped right
- * afterwards. So create and remove the member's directory again in every recovery that lists the
- * member as departed.
+ * Remove @m from configfs, unless its node is a member after @change. Since Linux 6.18, the DLM
+ * detects a departure only from the rmdir, and forgets the departure if the lockspace is stopped
+ * right afterwards. So create and remove the member's directory again in every recovery that lists
+ * the member as departed.
  */
-static bool remove_member_if_departed(const char *ls_name, const struct dlm_members *new_members,
+static bool remove_member_if_departed(const char *ls_name, const struct vcs_change *change,
 				      const struct vcs_group_member *m)
 {
+	const struct dlm_members new_members = { change->members, change->nr_members };
 	char path[PATH_LEN];
 
-	if (find_member(new_members, m->nodeid))
+	if (find_member(&new_members, m->nodeid))
 		return true;
 	format_member_path(path, ls_name, m->nodeid);
-	/* A withdrawn member's node stays up, so request the journal recovery explicitly. */
-	if (create_member(path, m->nodeid) && m->withdrawn &&
+	/*
+	 * A withdrawn member's node stays up, so request the journal recovery explicitly. The same
+	 * node is also removed as an old member, and the DLM uses only the last removal, so every
+	 * removal must carry the request.
+	 */
+	if (create_member(path, m->nodeid) && node_has_withdrawn(change, m->nodeid) &&
 	    !sysfs_write("1", 1, "%s/release_recover", path))
 		log_text(LOG_ERR,
 			 "%s: cannot recover the journal of node %" PRIu32 ": unmount on all nodes",
@@ -240,11 +253,11 @@ static bool configure_members(const char *ls_name, const struct dlm_members *old
 	bool ok = true;
 
 	for (m = change->left; m < change->left + change->nr_left; m++)
-		ok &= remove_member_if_departed(ls_name, &new_members, m);
+		ok &= remove_member_if_departed(ls_name, change, m);
 	for (m = change->failed; m < change->failed + change->nr_failed; m++)
-		ok &= remove_member_if_departed(ls_name, &new_members, m);
+		ok &= remove_member_if_departed(ls_name, change, m);
 	for (m = old_members->members; m < old_members->members + old_members->nr; m++)
-		ok &= remove_member_if_departed(ls_name, &new_members, m);
+		ok &= remove_member_if_departed(ls_name, change, m);
 	for (m = new_members.members; m < new_members.members + new_members.nr; m++)
 		ok &= configure_member(ls_name, old_members, m, m->nodeid == change->local->nodeid);
 	return ok;

@@ -147,7 +147,9 @@ static void test_get_jid_returns_journal_id_or_none_or_unknown(void **state)
 /* Node 2 stays, 3 has rejoined, 4 has withdrawn (Linux 6.18), and 5 is no longer a member. */
 static void test_lockspace_start_updates_configfs_member_directories(void **state)
 {
-	const struct vcs_group_member old[] = { { .nodeid = 2 }, { .nodeid = 3 }, { .nodeid = 5 } },
+	const struct vcs_group_member old[] = {
+			{ .nodeid = 2 }, { .nodeid = 3 }, { .nodeid = 4 }, { .nodeid = 5 }
+		},
 		new[] = { { .nodeid = 2 }, { .nodeid = 3, .joined_seq = 7 } },
 		failed = { .nodeid = 4, .withdrawn = true };
 	const struct vcs_change change = {
@@ -155,8 +157,9 @@ static void test_lockspace_start_updates_configfs_member_directories(void **stat
 	};
 
 	*actions = '\0';
-	assert_true(dlm_ls_start("data", &(struct dlm_members){ old, 3 }, &change));
-	assert_string_equal(actions, "+data +4 release_recover=1 -4 +5 -5 -3 +3 ");
+	assert_true(dlm_ls_start("data", &(struct dlm_members){ old, 4 }, &change));
+	assert_string_equal(actions,
+			    "+data +4 release_recover=1 -4 +4 release_recover=1 -4 +5 -5 -3 +3 ");
 }
 
 /* Returns one uevent, with spaces in place of NUL characters, and then no more. */
