@@ -24,7 +24,8 @@ ROUNDS = int(os.environ.get('ROUNDS') or 20)
 def test_ten_filesystems_recover_within_the_time_limit(lab):
     """The time limit includes one second for detecting the failure."""
     result = recovery_timeline.measure(lab, 10, JOURNAL)
-    assert result['all survivors'] <= 1.6, '\n'.join(recovery_timeline.format_timeline(result))
+    assert lab.meets_time_limit(result['all survivors'], 1.6), \
+        '\n'.join(recovery_timeline.format_timeline(result))
 
 
 @pytest.mark.slow
@@ -42,8 +43,10 @@ def test_journal_replays_are_spread_over_the_survivors(lab):
     mounts.start_writers(2, lines=1)
     searches = lab.events.find(r'fsid=\w+:fs(\d)\.\d+: jid=\d+: Looking at journal',
                                source='kernel', since=since)
-    assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
-            [(1, 2), (2, 2), (3, 2), (4, 1), (5, 2)])
+    # The preferred replayer starts only milliseconds earlier, so it can lose in real time.
+    if lab.mode == 'virtual':
+        assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
+                [(1, 2), (2, 2), (3, 2), (4, 1), (5, 2)])
     assert lab.meets_time_limit(lab.now() - failure, 1.5), \
         'a survivor waited for GFS2 to retry a busy journal'
     mounts.verify_synced_writes(1)
