@@ -339,14 +339,18 @@ def test_confirm_is_refused_while_the_node_sends_on_link_1(lab):
 @pytest.mark.lab(dlm=False)
 def test_conflicting_concurrent_cluster_set_commands_both_finish(lab):
     cluster = configuration.start_cluster(lab)
-    commands = []
-    for nodeid, timeout in (1, 2000), (2, 3000):
-        commands.append(lab.hosts[nodeid].spawn(
-            f'exec vcsctl cluster set failure_timeout={timeout}', 'set'))
-        lab.sleep(0.05)
-    for command in commands:
-        command.result()
-    assert len({node.query('status')['failure_timeout_ms'] for node in cluster}) == 1
+    # The commands undo each other only if their polls interleave, so vary the second one's start.
+    for attempt, delay in enumerate((0, 0.02, 0.05, 0.08, 0.12, 0.15, 0.25)):
+        start_time, commands = lab.now(), []
+        for nodeid in 1, 2:
+            commands.append(lab.hosts[nodeid].spawn(
+                f'exec vcsctl cluster set failure_timeout={1000 * nodeid + 100 * attempt + 1000}',
+                'set'))
+            lab.sleep(delay)
+        for command in commands:
+            command.result()
+        assert lab.meets_time_limit(lab.now() - start_time, 3)
+        assert len({node.query('status')['failure_timeout_ms'] for node in cluster}) == 1
 
 
 @pytest.mark.release
