@@ -49,7 +49,7 @@ struct fence_op {
 	struct job *job;	/* NULL once the job has finished */
 	struct vcs_fence_request req;
 	bool has_result;	/* @result and @text are valid */
-	bool reported;		/* the result was sent, or sending has failed for good */
+	bool reported;		/* the result was sent, or sending has failed permanently */
 	enum vcs_fence_result result;
 	char text[AGENT_TEXT_MAX + 1];
 	struct watch resend;
