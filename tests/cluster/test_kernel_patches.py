@@ -567,6 +567,23 @@ def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
     filesystem.unmount(1)
 
 
+@with_vcs_dlmd
+@pytest.mark.lab(patched=('gfs2',))
+def test_read_by_another_node_can_start_a_withdrawal(lab):
+    """To demote its lock for the reader, node 2 must write to a disk that it has lost."""
+    if gfs2.crashes_after_withdrawal(lab.hosts[2]):
+        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
+    filesystem = gfs2.Gfs2(Cluster(lab), options='noatime,statfs_quantum=3600').start(1, 2)
+    filesystem.create_file_only_in_journal(2)
+    lab.hosts[2].allow('I/O error')
+    since = lab.cursor()
+    lab.disk.block(2)
+    lab.hosts[1].run(f'ls {gfs2.MOUNT_POINT}/of2', 120)
+    filesystem.cluster[2].wait_kernel('[Ff]ile system withdrawn', since)
+    assert filesystem.verify_synced_writes(1) == 1
+    filesystem.unmount(1)
+
+
 def connect_two_initiators(lab, holder_key):
     """Register a key on each of host 1's two paths, so that the paths act as two initiators.
 
