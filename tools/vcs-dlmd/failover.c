@@ -31,10 +31,6 @@
  * traffic moves often.
  */
 #define LOG_INTERVAL_MS	10000
-/* Rounds to wait after a link switch before testing TCP, so that the peer has switched too. */
-#define TCP_TEST_ROUNDS	10
-/* Rounds to wait before repeating a failed test, in case the peer was only paused. */
-#define TCP_RETEST_ROUNDS	4
 #define TCP_TEST_MS	100
 
 struct peer {
@@ -42,10 +38,6 @@ struct peer {
 	struct failover_choice choice;
 	unsigned int replied;		/* bitmap of links, for the current round */
 	unsigned int unroutable;	/* bitmap of links through which the kernel cannot route */
-	/* counts the rounds in which another link was usable too; reset by a link switch */
-	unsigned int rounds_on_link;
-	bool is_stalled;		/* failover_mark_peer_stalled() has requested a TCP test */
-	bool is_retest_due;		/* the last TCP test failed, and is to be repeated */
 	bool is_applied;		/* the route for @choice was set since the last refresh */
 	uint64_t logged_ms;
 };
@@ -104,45 +96,15 @@ static int peer_route_over_chosen_link(const struct peer *peer)
 	return 0;
 }
 
-static bool peer_tcp_probe_fails(const struct peer *peer)
+static bool peer_test_tcp(const struct peer *peer)
 {
 	struct reach_node node = { .addr = link_addr_to_socket(&peer->links.addr[0]) };
 	struct sockaddr_storage from = link_addr_to_socket(&local.addr[0]);
 
 	if (tcp_probe_reachability(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
-		return false;
+		return true;
 	/* A node without a lockspace refuses the connection, which shows that the link works. */
-	return !node.refused || peer->is_stalled;
-}
-
-/*
- * Switch to another link if a test shows that the chosen link does not carry TCP. A firewall may
- * pass the pings on a link but drop the DLM's packets. The test runs after each link switch, and
- * whenever the DLM's connection to the peer is stalled.
- */
-static void peer_switch_link_if_tcp_fails(struct peer *peer)
-{
-	unsigned int others = peer->replied & ~peer->unroutable & ~(1U << peer->choice.link);
-	bool failed;
-
-	if (others && ++peer->rounds_on_link < TCP_TEST_ROUNDS)
-		return;
-	/* Unless the DLM is waiting, do not alternate between links that are all blocked. */
-	if (!peer->is_stalled)
-		others &= peer->rounds_on_link == TCP_TEST_ROUNDS ? ~peer->choice.rejected : 0;
-	failed = others && peer_tcp_probe_fails(peer);
-	peer->is_retest_due = failed && !peer->is_retest_due;
-	if (peer->is_retest_due) {
-		peer->rounds_on_link = TCP_TEST_ROUNDS - TCP_RETEST_ROUNDS;
-		return;
-	}
-	peer->is_stalled = false;
-	if (!failed)
-		return;
-	log_text(LOG_WARNING,
-		 "link %u does not carry the DLM's traffic to node %u; check the link's MTU, and that its firewalls allow TCP port %d",
-		 peer->choice.link, peer->links.nodeid, REACH_PORT);
-	failover_reject_current_link(&peer->choice, others);
+	return node.refused && !peer->choice.is_stalled;
 }
 
 static void peer_end_ping_round(struct peer *peer)
@@ -150,16 +112,16 @@ static void peer_end_ping_round(struct peer *peer)
 	unsigned int usable = peer->replied & ~peer->unroutable, old = peer->choice.link;
 	int ret;
 
-	peer_switch_link_if_tcp_fails(peer);
+	if (failover_tcp_test_is_due(&peer->choice, usable) &&
+	    failover_record_tcp_test(&peer->choice, usable, peer_test_tcp(peer)))
+		log_text(LOG_WARNING,
+			 "link %u does not carry the DLM's traffic to node %u; check the link's MTU, and that its firewalls allow TCP port %d",
+			 old, peer->links.nodeid, REACH_PORT);
 	if (!usable)
 		return;
 	failover_choose_link(&peer->choice, usable);
-	if (peer->choice.link != old) {
-		peer->rounds_on_link = 0;
-		peer->is_retest_due = false;
-	} else if (peer->is_applied) {
+	if (peer->choice.link == old && peer->is_applied)
 		return;
-	}
 	ret = peer_route_over_chosen_link(peer);
 	peer->is_applied = !ret;
 	if (!ret && peer->choice.link != old)
@@ -213,7 +175,7 @@ static void peer_set_links(struct peer *peer, const struct node_links *links)
 	/* The kernel may have rejected a route only because its interface had just gone down. */
 	peer->unroutable = 0;
 	if (memcmp(&peer->links, links, sizeof(*links)))
-		*peer = (struct peer){ .links = *links, .rounds_on_link = TCP_TEST_ROUNDS };
+		*peer = (struct peer){ .links = *links };
 }
 
 /* Clear the route to @addr, unless @addr belongs to a peer that still has several links. */
@@ -321,7 +283,7 @@ void failover_mark_peer_stalled(uint32_t nodeid)
 	if (pthread_mutex_trylock(&lock))
 		return;
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
-		peers[i].is_stalled |= peers[i].links.nodeid == nodeid;
+		peers[i].choice.is_stalled |= peers[i].links.nodeid == nodeid;
 	pthread_mutex_unlock(&lock);
 }
 

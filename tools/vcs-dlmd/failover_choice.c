@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The choice of a link from the results of the probes. */
+/* The choice of a link from the results of the probes and the TCP tests. */
 #include "failover_choice.h"
 
 /*
@@ -16,6 +16,13 @@ static unsigned int best_link(const struct failover_choice *choice, unsigned int
 	return best;
 }
 
+static void switch_link(struct failover_choice *choice, unsigned int link)
+{
+	choice->link = link;
+	choice->tcp_test_in = TCP_TEST_ROUNDS;
+	choice->is_retest_due = false;
+}
+
 void failover_choose_link(struct failover_choice *choice, unsigned int replied)
 {
 	unsigned int best;
@@ -30,9 +37,9 @@ void failover_choose_link(struct failover_choice *choice, unsigned int replied)
 	if (replied & 1U << choice->link) {
 		if (best < choice->link && !choice->penalty[best] &&
 		    !(choice->rejected & 1U << best))
-			choice->link = best;
+			switch_link(choice, best);
 	} else if (choice->penalty[best] <= choice->penalty[choice->link]) {
-		choice->link = best;
+		switch_link(choice, best);
 	}
 	choice->rejected &= ~(1U << choice->link);
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++) {
@@ -43,10 +50,46 @@ void failover_choose_link(struct failover_choice *choice, unsigned int replied)
 	}
 }
 
-void failover_reject_current_link(struct failover_choice *choice, unsigned int others)
+/* Returns the links that the traffic may move to if the chosen link does not carry TCP. */
+static unsigned int alternative_links(const struct failover_choice *choice, unsigned int replied)
 {
+	unsigned int others = replied & ~(1U << choice->link);
+
+	/* Unless the DLM is waiting, do not alternate between links that are all blocked. */
+	return choice->is_stalled ? others : others & ~choice->rejected;
+}
+
+bool failover_tcp_test_is_due(struct failover_choice *choice, unsigned int replied)
+{
+	bool is_requested = choice->is_stalled;
+
+	if (choice->tcp_test_in && replied & ~(1U << choice->link)) {
+		if (--choice->tcp_test_in)
+			return false;
+		is_requested = true;
+	}
+	if (is_requested && alternative_links(choice, replied))
+		return true;
+	choice->is_retest_due = false;
+	choice->is_stalled = false;
+	return false;
+}
+
+bool failover_record_tcp_test(struct failover_choice *choice, unsigned int replied, bool passed)
+{
+	unsigned int others = alternative_links(choice, replied);
+
+	choice->is_retest_due = !passed && !choice->is_retest_due;
+	if (choice->is_retest_due) {
+		choice->tcp_test_in = TCP_RETEST_ROUNDS;
+		return false;
+	}
+	choice->is_stalled = false;
+	if (passed)
+		return false;
 	choice->rejected |= 1U << choice->link;
 	choice->penalty[choice->link] = FAILBACK_ROUNDS;
-	choice->link = best_link(choice, others);
+	switch_link(choice, best_link(choice, others));
 	choice->penalty[choice->link] = 0;
+	return true;
 }

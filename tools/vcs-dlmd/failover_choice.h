@@ -8,15 +8,24 @@
  * reliable. The traffic returns to a link with a lower number only after that link has lost no
  * probe for FAILBACK_ROUNDS. There is no failback to a link that has failed to carry TCP, because
  * the probes cannot show whether that fault has been repaired.
+ *
+ * A firewall may pass the probes on a link but drop the DLM's packets. TCP is therefore tested
+ * after each link switch, and whenever the DLM's connection to the peer is stalled. The traffic
+ * leaves a link if two tests in a row have failed.
  */
 #ifndef DLMD_FAILOVER_CHOICE_H
 #define DLMD_FAILOVER_CHOICE_H
 
 #include <linux/vcs.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #define FAILOVER_ROUND_MS	50
 #define FAILBACK_ROUNDS		(60000 / FAILOVER_ROUND_MS)
+/* Rounds to wait after a link switch before testing TCP, so that the peer has switched too. */
+#define TCP_TEST_ROUNDS		10
+/* Rounds to wait before repeating a failed test, in case the peer was only paused. */
+#define TCP_RETEST_ROUNDS	4
 
 /* Zero-initialized for a new peer, which starts on link 0. */
 struct failover_choice {
@@ -25,6 +34,12 @@ struct failover_choice {
 	unsigned int rejected;
 	/* For each link, how many rounds are left until its last loss is forgotten. */
 	uint16_t penalty[VCS_LINKS_MAX];
+	/* Rounds until the next TCP test, or 0. Counts only rounds in which another link replies. */
+	unsigned int tcp_test_in;
+	/* The last TCP test has failed, and is to be repeated. */
+	bool is_retest_due;
+	/* Set by the caller if the DLM's connection is stalled; cleared once TCP has been tested. */
+	bool is_stalled;
 };
 
 /*
@@ -32,7 +47,12 @@ struct failover_choice {
  * which the peer has replied.
  */
 void failover_choose_link(struct failover_choice *choice, unsigned int replied);
-/* Move to one of the links in @others, because the chosen link replies but does not carry TCP. */
-void failover_reject_current_link(struct failover_choice *choice, unsigned int others);
+/*
+ * Call this once in each round, before failover_choose_link(). Returns true if the caller must test
+ * TCP on the chosen link, and pass the result to failover_record_tcp_test().
+ */
+bool failover_tcp_test_is_due(struct failover_choice *choice, unsigned int replied);
+/* Returns true if the chosen link has been rejected and replaced by another link in @replied. */
+bool failover_record_tcp_test(struct failover_choice *choice, unsigned int replied, bool passed);
 
 #endif

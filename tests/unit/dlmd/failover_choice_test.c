@@ -20,6 +20,25 @@ static unsigned int run_probe_rounds(struct failover_choice *choice, unsigned in
 	return choice->link;
 }
 
+/*
+ * Runs @rounds rounds in which both links reply, but only the links in the bitmap @tcp carry TCP.
+ * Returns the number of TCP tests.
+ */
+static unsigned int run_tcp_rounds(struct failover_choice *choice, unsigned int tcp,
+				   unsigned int rounds)
+{
+	unsigned int tests = 0;
+
+	while (rounds--) {
+		if (failover_tcp_test_is_due(choice, BOTH)) {
+			failover_record_tcp_test(choice, BOTH, tcp & 1U << choice->link);
+			tests++;
+		}
+		failover_choose_link(choice, BOTH);
+	}
+	return tests;
+}
+
 static void test_failover_is_immediate_and_failback_is_delayed(void **state)
 {
 	struct failover_choice choice = { 0 };
@@ -70,21 +89,62 @@ static void test_one_lost_probe_does_not_select_link_that_blocks_tcp(void **stat
 	struct failover_choice choice = { 0 };
 
 	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 1);
-	failover_reject_current_link(&choice, LINK0);
-	assert_int_equal(run_probe_rounds(&choice, BOTH, 1), 0);
+	run_tcp_rounds(&choice, LINK0, TCP_TEST_ROUNDS + TCP_RETEST_ROUNDS);
+	assert_int_equal(choice.link, 0);
 	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 0);
 }
 
 static void test_no_failback_to_a_link_that_blocks_tcp(void **state)
 {
-	struct failover_choice choice = { 0 };
+	struct failover_choice choice = { .is_stalled = true };
 
-	failover_reject_current_link(&choice, LINK1);
+	run_tcp_rounds(&choice, LINK1, 1 + TCP_RETEST_ROUNDS);
 	assert_int_equal(run_probe_rounds(&choice, BOTH, 2 * FAILBACK_ROUNDS), 1);
 	/* Link 0 is tried again when link 1 fails. After that, failback to link 0 works again. */
 	assert_int_equal(run_probe_rounds(&choice, LINK0, 1), 0);
 	assert_int_equal(run_probe_rounds(&choice, LINK1, 2), 1);
 	assert_int_equal(run_probe_rounds(&choice, BOTH, 2 * FAILBACK_ROUNDS), 0);
+}
+
+static void test_tcp_is_tested_once_after_a_link_switch(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	assert_int_equal(run_tcp_rounds(&choice, BOTH, 100), 0);
+	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 1);
+	assert_int_equal(run_tcp_rounds(&choice, BOTH, TCP_TEST_ROUNDS - 1), 0);
+	assert_int_equal(run_tcp_rounds(&choice, BOTH, 1), 1);
+	assert_int_equal(run_tcp_rounds(&choice, BOTH, 100), 0);
+}
+
+static void test_one_failed_tcp_test_does_not_switch_links(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	for (int i = 0; i < 2; i++) {
+		choice.is_stalled = true;
+		assert_int_equal(run_tcp_rounds(&choice, 0, TCP_RETEST_ROUNDS), 1);
+		assert_int_equal(run_tcp_rounds(&choice, BOTH, 100), 1);
+		assert_int_equal(choice.link, 0);
+	}
+}
+
+static void test_blocked_links_are_retried_only_while_the_dlm_is_stalled(void **state)
+{
+	struct failover_choice choice = { .is_stalled = true };
+
+	assert_int_equal(run_tcp_rounds(&choice, 0, 100), 2);
+	assert_int_equal(choice.link, 1);
+	choice.is_stalled = true;
+	assert_int_equal(run_tcp_rounds(&choice, 0, 100), 2);
+	assert_int_equal(choice.link, 0);
+}
+
+static void test_tcp_is_not_tested_without_another_link(void **state)
+{
+	struct failover_choice choice = { .is_stalled = true };
+
+	assert_false(failover_tcp_test_is_due(&choice, LINK0));
 }
 
 int main(void)
@@ -97,6 +157,10 @@ int main(void)
 		cmocka_unit_test(test_link_is_kept_if_peer_replies_on_no_link),
 		cmocka_unit_test(test_one_lost_probe_does_not_select_link_that_blocks_tcp),
 		cmocka_unit_test(test_no_failback_to_a_link_that_blocks_tcp),
+		cmocka_unit_test(test_tcp_is_tested_once_after_a_link_switch),
+		cmocka_unit_test(test_one_failed_tcp_test_does_not_switch_links),
+		cmocka_unit_test(test_blocked_links_are_retried_only_while_the_dlm_is_stalled),
+		cmocka_unit_test(test_tcp_is_not_tested_without_another_link),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
