@@ -120,6 +120,7 @@ static void process_signals(int fd)
 		if (info.ssi_signo == SIGHUP) {
 			handover_requested = true;
 			exit_requested = false;
+			/* Notify systemd before the handover, which a hung disk can postpone. */
 			ready = false;
 			continue;
 		}

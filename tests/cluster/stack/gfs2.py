@@ -103,7 +103,8 @@ def reload_dlmd(node):
     """Reload vcs-dlmd, which hands its state over to a new process of the installed binary."""
     since = node.lab.cursor()
     node.dlmd.kill(signal.SIGHUP)
-    node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
+    # The first of the two messages is from the old daemon.
+    node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since, count=2)
 
 
 def start_slow_reload(node):
