@@ -84,7 +84,7 @@ class UefiGuest:
                 --connect qemu:///system --name {name} --osinfo debian11 --memory 192 --vcpus 1 \\
                 --import --disk {disk},format=qcow2 --tpm emulator \\
                 --boot uefi,kernel=/host/kernel.img,initrd=/host/initrd.img,\\
-kernel_args="console=ttyS0 quiet" \\
+kernel_args="console=ttyS0 quiet no_timer_check" \\
                 --network none --graphics none --controller usb,model=none --noautoconsole \\
                 --serial pty,log.file=/run/serial/{name}.log,log.append=on
             umount -l /build''', BOOT_TIMEOUT)
