@@ -18,11 +18,14 @@ STALL_SECONDS = 5
 WRITE_PAUSE_MS = 250
 # The interval at which vcsctl is run again on a node with a stalled writer.
 REPEAT_SECONDS = 2
+# Corosync needs almost STALL_SECONDS to detect a node failure. A query can therefore see the
+# stalled connection to the failed node, or the first phase of the recovery.
+COROSYNC_DETECTION_CAUSES = r'tcp:\d|stop(:\d)?'
 FAULTS = []
 
 
 def fault(causes, tier='slow', providers=('cman', 'userbridge'), seconds=8, stalls=True,
-          prepare=None, **cluster_arguments):
+          prepare=None, with_corosync=None, **cluster_arguments):
     """Register a function that injects a fault.
 
     causes   a pattern for all wait causes that "vcsctl status" may report; the
@@ -30,9 +33,12 @@ def fault(causes, tier='slow', providers=('cman', 'userbridge'), seconds=8, stal
     seconds  how long the writers are observed afterwards
     stalls   False if the writers need not stall: they may continue, or fail with an error
     prepare  called with the lab before the cluster forms
+    with_corosync  replaces causes if corosync provides membership
     """
     def register(inject):
-        inject.causes, inject.seconds, inject.stalls = causes, seconds, stalls
+        inject.causes = {'cman': causes,
+                         'userbridge': f'{with_corosync or causes}|{COROSYNC_DETECTION_CAUSES}'}
+        inject.seconds, inject.stalls = seconds, stalls
         inject.providers, inject.prepare = providers, prepare
         inject.cluster_arguments = cluster_arguments
         FAULTS.append(pytest.param(inject, id=inject.__name__, marks=getattr(pytest.mark, tier)))
@@ -192,7 +198,7 @@ def link_cut_in_one_direction(site):
     site.lab.network.cut(3, 1)
 
 
-@fault('heartbeat:3|quorum', tier='check', seconds=7)
+@fault('heartbeat:3|quorum', tier='check', seconds=7, with_corosync='quorum')
 def node_fails_during_outage(site):
     site.fail_node()
     site.lab.network.partition([1], [2])
@@ -211,7 +217,7 @@ def dlm_port_blocked(site):
 
 
 @fault(r'tcp:\d|start(:\d)?', tier='release', stalls=False,
-       prepare=lambda lab: lab.run_on_all(ADD_BRIDGE))
+       with_corosync=r'quorum|start(:\d)?', prepare=lambda lab: lab.run_on_all(ADD_BRIDGE))
 def path_mtu_shrinks(site):
     """Reduce the MTU and fail a node, because only a recovery sends long messages."""
     site.lab.run_on_all(f'ip link set eth0 mtu {PATH_MTU}')
@@ -324,6 +330,7 @@ def test_every_stall_has_a_reported_cause(lab, inject):
     site.start_writer(1, 'own3')
     site.check_stall_reports(inject.seconds)
     print(f'reported causes: {sorted(site.causes)}')
-    expected = inject.causes.split('|')[0]
+    allowed = inject.causes[lab.provider.PROVIDER]
+    expected = allowed.split('|')[0]
     assert not inject.stalls or any(re.fullmatch(expected, cause) for cause in site.causes)
-    assert all(re.fullmatch(inject.causes, cause) for cause in site.causes), site.causes
+    assert all(re.fullmatch(allowed, cause) for cause in site.causes), site.causes
