@@ -217,7 +217,7 @@ def dlm_port_blocked(site):
 
 
 @fault(r'tcp:\d|start(:\d)?', tier='release', stalls=False,
-       with_corosync=r'quorum|start(:\d)?', prepare=lambda lab: lab.run_on_all(ADD_BRIDGE))
+       with_corosync=r'quorum|heartbeat:\d|start(:\d)?', prepare=lambda lab: lab.run_on_all(ADD_BRIDGE))
 def path_mtu_shrinks(site):
     """Reduce the MTU and fail a node, because only a recovery sends long messages."""
     site.lab.run_on_all(f'ip link set eth0 mtu {PATH_MTU}')
@@ -243,12 +243,12 @@ def dlmd_killed(site):
     site.cluster[3].dlmd.kill()
 
 
-@fault('fence:3|provider|quorum|heartbeat:3|read:3|listeners', providers=['userbridge'],
-       tier='release', seconds=25, stalls=False)
+@fault('messages|fence:3|provider|quorum|heartbeat:3|read:3|listeners', providers=['userbridge'],
+       tier='release', seconds=25)
 def corosyncd_killed(site):
     site.lab.power.set_mode('failing')
     site.cluster[3].daemon.kill()
-    site.start_writer(1, 'posix', '-p')
+    site.start_writer(1, 'posix', '-p', pause_ms=20)
 
 
 @fault('fence:3|provider|quorum|heartbeat:3|read:3|listeners', providers=['userbridge'],

@@ -12,8 +12,8 @@
 #include "core/subsys.h"
 #include "state.h"
 
-/* Status shows "read:N" once node N's unread messages have blocked sending for this long. */
-#define SLOW_READER_MS	1000
+/* Status shows a wait cause once a message has been in the outbox for this long. */
+#define OUTBOX_STALL_MS	1000
 
 #define REASON_CANNOT_REBOOT \
 	"self_fence is set, but this node joined with on_eviction=stop or without permission to reboot"
@@ -146,32 +146,34 @@ static const char *listener_wait_reason(const struct vcs_listener_state *st)
 	return should_show_consumer_wait_reason(st) ? st->consumer_wait : st->waiting_for;
 }
 
-/*
- * Return the ID of the node whose unread messages have blocked the outbox of @st for at least
- * SLOW_READER_MS, or 0. Sets *@since to when the oldest message in the outbox was queued.
- */
-static u32 find_slow_reader_locked(const struct vcs_listener_state *st, ktime_t *since)
+/* If the outbox of @st is stalled, set the cause and the duration of the stall in @info. */
+static void fill_outbox_stall_locked(const struct vcs_listener_state *st,
+				     struct vcs_listener_info *info)
 {
+	const struct vcs_group_message *oldest;
 	const struct vcs_slot *reader;
 	struct vcs_group *group;
+	s64 age_ms;
 
 	lockdep_assert_held(&st->cluster->lock);
-	if (list_empty(&st->outbox))
-		return 0;
-	*since = list_first_entry(&st->outbox, struct vcs_group_message, node)->queued;
-	if (ktime_ms_delta(ktime_get(), *since) < SLOW_READER_MS ||
+	oldest = list_first_entry_or_null(&st->outbox, struct vcs_group_message, node);
+	if (!oldest)
+		return;
+	age_ms = ktime_ms_delta(ktime_get(), oldest->queued);
+	if (age_ms < OUTBOX_STALL_MS ||
 	    !vcs_find_local_slot_locked(st->cluster, st->name, st->number, &group))
-		return 0;
+		return;
+	info->since_ms = age_ms;
 	reader = vcs_group_find_slow_reader(group);
-	return reader ? reader->nodeid : 0;
+	if (reader)
+		snprintf(info->waiting_for, sizeof(info->waiting_for), "read:%u", reader->nodeid);
+	else
+		strscpy(info->waiting_for, "messages", sizeof(info->waiting_for));
 }
 
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info)
 {
-	ktime_t since;
-	u32 reader;
-
 	lockdep_assert_held(&st->cluster->lock);
 	strscpy(info->name, st->name, sizeof(info->name));
 	info->level = st->level;
@@ -180,13 +182,8 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	info->since_ms = ktime_ms_delta(ktime_get(), should_show_consumer_wait_reason(st) ?
 					st->consumer_wait_since : st->waiting_since);
 	strscpy(info->waiting_for, listener_wait_reason(st), sizeof(info->waiting_for));
-	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)
-		return;
-	reader = find_slow_reader_locked(st, &since);
-	if (reader) {
-		snprintf(info->waiting_for, sizeof(info->waiting_for), "read:%u", reader);
-		info->since_ms = ktime_ms_delta(ktime_get(), since);
-	}
+	if (!*info->waiting_for && st->phase == VCS_PHASE_RUNNING)
+		fill_outbox_stall_locked(st, info);
 }
 
 void vcs_listener_post_event_locked(struct vcs_listener_state *st)
