@@ -176,7 +176,7 @@ void cman_format_wait_status(const struct cman_config *config,
 		break;
 	case CMAN_FORM_TIE:
 		scnprintf(text, len,
-			  "no cluster yet: two interrupted nodelist changes left conflicting nodelists; force one of the nodelists");
+			  "no cluster yet: two interrupted nodelist changes left conflicting nodelists; start all nodes, or see \"vcsctl quorum force -h\"");
 		break;
 	case CMAN_FORM_REMOVED:
 		scnprintf(text, len,
@@ -255,8 +255,7 @@ int cman_format_refusal(const struct cman_action *action, char *text, size_t len
 		return -EADDRINUSE;
 	case CMAN_OPT_INCARNATION_ENDED:
 		scnprintf(text, len,
-			  "the cluster continued without this node before it had finished joining (reported by {node %u}); join again",
-			  action->refused.by);
+			  "the cluster continued without this node before it had finished joining; join again");
 		return -ESTALE;
 	default:
 		if (format_heartbeat_option(action->refused.option, action->refused.timing, timing,

@@ -335,6 +335,41 @@ def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
     force_incomplete_node_removal(nodes)
 
 
+def interrupt_nodelist_change(nodes, nodeid, change):
+    """Stop all nodes while only this node has stored a change, and back up its files."""
+    others = [other for other in (1, 2, 3) if other != nodeid]
+    nodes.start(1, 2, 3)
+    nodes.wait_quorate(1, 2, 3)
+    since = nodes.lab.cursor()
+    for other in others:
+        nodes.run(f'mount -o remount,ro /tmp/{other}')
+    command = nodes.spawn(nodeid, 'node set', change)
+    nodes.lab.wait_for('waiting up to', 1, 'node set', since)
+    command.kill()
+    nodes.stop(1, 2, 3)
+    for other in others:
+        nodes.run(f'mount -o remount,rw /tmp/{other}')
+    nodes.run(f'cp -a /tmp/{nodeid} /tmp/interrupted{nodeid}')
+    for each in 1, 2, 3:
+        nodes.restore_backup(each)
+
+
+def test_forcing_quorum_resolves_conflicting_nodelists(lab):
+    nodes = Nodes(lab)
+    for nodeid in 1, 2:
+        interrupt_nodelist_change(nodes, nodeid, f'three votes={nodeid + 1}')
+    nodes.run('for n in 1 2; do cp -p /tmp/interrupted$n/* /tmp/$n; done')
+    nodes.start(1, 2)
+    nodes.wait_status(1, 'conflicting nodelists')
+    nodes.stop(2)
+    with nodes.unplugged(2, 3):
+        lab.poll(lambda: nodes.spawn(1, 'quorum force', 'two three --yes').wait() == 0,
+                 what='node 1 to force quorum')
+    nodes.copy_files(1, 2)
+    nodes.start(2, 3)
+    nodes.wait_quorate(1, 2, 3)
+
+
 def replay_removal_notices(nodes):
     """Replay many removal notices, as an attacker might, and verify that node 2 keeps replying."""
     lab, since = nodes.lab, nodes.lab.cursor()
