@@ -29,16 +29,14 @@ def fence_node_with_delayed_write(lab, cluster, seconds):
     cluster.scribble(3)
     start = lab.now()
     san.hold(3)
-    lab.sleep(0.1)
+    lab.poll(lambda: san.target_log_times(f'holds {IQN}:3', start), what='a write to be held')
     cluster.isolate(3)
     lab.sleep(seconds)
-    assert san.target_log_times(f'holds {IQN}:3', start)
     assert san.target_log_times('preempts .*', start)
     assert not cluster.find_log_time(1, 'fence-complete 3', start), \
         'the fence completed before the held write'
     san.hold(0)
-    lab.sleep(0.1)
-    assert san.writes(3, start + seconds), 'the held write did not reach the disk'
+    lab.poll(lambda: san.writes(3, start + seconds), what='the held write to reach the disk')
     return start
 
 
