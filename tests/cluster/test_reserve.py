@@ -12,7 +12,7 @@ import pytest
 from stack import reserve
 from stack.reserve import (PATH_TIMEOUT, RESET, WATCHDOG, ReserveCluster, powered_off_log_pattern,
                            storage_fenced_log_pattern)
-from stack.san import CLUSTER_NETWORK, DISK_MIB, IQN, PATHS
+from stack.san import CLUSTER_NETWORK, DISK_MIB, PATHS
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
 
@@ -29,7 +29,7 @@ def fence_node_with_delayed_write(lab, cluster, seconds):
     cluster.scribble(3)
     start = lab.now()
     san.hold(3)
-    lab.poll(lambda: san.target_log_times(f'holds {IQN}:3', start), what='a write to be held')
+    san.wait_held_write(3, start)
     cluster.isolate(3)
     lab.sleep(seconds)
     assert san.target_log_times('preempts .*', start)
@@ -92,8 +92,9 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
         off = cluster.wait_logged(winner, powered_off_log_pattern(loser), start)
         fenced = cluster.check_fenced(loser, start)
         requested = cluster.find_log_time(winner, 'provider .*(fenced|pre-quorum fence)', start)
-        assert cluster.wait_lines_after([winner], fenced) - requested <= reserve.WRITES_AFTER_VIEW
-        assert exited < off <= fenced + reserve.OFF_AFTER_FENCE
+        written = cluster.wait_lines_after([winner], fenced)
+        assert lab.meets_time_limit(written - requested, reserve.WRITES_AFTER_VIEW)
+        assert exited < off and lab.meets_time_limit(off - fenced, reserve.OFF_AFTER_FENCE)
         cluster.join(loser, options='two_node = 1')
         cluster.write(loser)
 
@@ -111,8 +112,7 @@ def test_survivor_with_one_path_keeps_its_lease_during_a_slow_preempt(lab):
     cluster.scribble(2)
     start = lab.now()
     cluster.san.hold(2)
-    lab.sleep(0.1)
-    assert cluster.san.target_log_times(f'holds {IQN}:2', start)
+    cluster.san.wait_held_write(2, start)
     lab.hosts[2].kill()
     lab.sleep(12)
     cluster.san.hold(0)
@@ -194,7 +194,7 @@ def fence_on_fifty_disks(lab):
 def test_fifty_disks_are_fenced_in_parallel(lab):
     cluster, after_view = fence_on_fifty_disks(lab)
     cluster.check_fenced(3, 0)
-    assert after_view <= 0.2
+    assert lab.meets_time_limit(after_view, 0.2)
 
 
 @pytest.mark.release

@@ -159,10 +159,11 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
     cluster.mount(1)
     cluster.start_writers(1, lines=2000, pause_ms=100, shared=False)
     # Delay a write of node 2, only so that the preempt cannot complete yet.
+    start = lab.now()
     cluster.san.hold(2)
     lab.hosts[2].start('exec dd if=/dev/zero of=/dev/sda bs=4k count=1 oflag=direct '
                        f'seek={DISK_MIB * 256 - 1}')
-    lab.sleep(0.2)
+    cluster.san.wait_held_write(2, start)
     # The link goes down twice. The first fence is cancelled when the link returns; the second is
     # not.
     for seconds_up in 6, 1:

@@ -6,6 +6,7 @@ import os
 import re
 import signal
 import subprocess
+import time
 
 from . import agent, patched, process, splat
 from .errors import CheckFailed, LabError
@@ -127,6 +128,10 @@ class Host:
         self.state = 'up'
         self.agent.clock_offset = None
         self._call_ignoring_host_down(self.agent, self.agent.calibrate_clock)
+
+    def time_of(self, realtime_ns):
+        """Convert this host's CLOCK_REALTIME to lab time. Accurate only in User-mode Linux."""
+        return realtime_ns / 1e9 - time.time() + self.lab.now()
 
     def cpu_seconds(self):
         """Return the CPU time that the host has used on the build machine since it booted."""
@@ -332,11 +337,14 @@ class Host:
                          f'{len(self.lab.nodeids)} {local}', BOOT_TIMEOUT)
                 for name in self.patched:
                     self._install_patched_module(name)
-            connection.calibrate_clock()
+            self._calibrate_clocks(connection)
             if connection.connected:
                 self.state = 'up'
                 self._log('up')
         self._call_ignoring_host_down(connection, set_up_host)
+
+    def _calibrate_clocks(self, connection):
+        connection.calibrate_clock()
 
     def _install_patched_module(self, name):
         path, module = patched.installed_path(self.kernel, name), patched.build(self.kernel, name)

@@ -12,14 +12,13 @@ import dataclasses
 import random
 import re
 import shutil
-import time
 
 from . import initramfs, kernel, patched, process, rundir
 from .disk import Disk, UnloggedDisk
 from .errors import LabError, TimedOut
 from .events import EventLog
 from .loop import Loop
-from .network import EPOCH_NS, Network
+from .network import Network
 from .power import PowerSwitch
 from .qemu import QemuHost, has_kvm
 from .uml import UmlHost
@@ -172,12 +171,6 @@ class Lab:
     def now(self):
         """Return the lab's time in seconds, which all events use."""
         return self.loop.now()
-
-    def time_of(self, realtime_ns):
-        """Convert CLOCK_REALTIME of a host in User-mode Linux to lab time."""
-        if self.mode == 'virtual':
-            return (realtime_ns - EPOCH_NS) / 1e9
-        return realtime_ns / 1e9 - time.time() + self.now()
 
     def meets_time_limit(self, seconds, limit):
         """Return whether a duration is at most limit. In real time, any duration is accepted.

@@ -2,11 +2,13 @@
 """Hosts that run User-mode Linux, in real or in virtual time."""
 
 import os
+import re
 import socket
 import tempfile
 
 from . import initramfs, process
 from .host import BOOT_TIMEOUT, Host
+from .network import EPOCH_NS
 
 # Larger files are copied through hostfs, because the serial port needs a system call per byte.
 MAX_SERIAL_PUT = 4096
@@ -20,6 +22,20 @@ class UmlHost(Host):
     # A tty throttles its driver just below 4096 unread bytes, and the serial driver of User-mode
     # Linux never recovers from that. Keep the unacknowledged input below this limit.
     AGENT_WINDOW = 3072
+    # The host's CLOCK_REALTIME at lab time 0.
+    _epoch_ns = EPOCH_NS
+
+    def time_of(self, realtime_ns):
+        return (realtime_ns - self._epoch_ns) / 1e9
+
+    def _calibrate_clocks(self, connection):
+        """In real time, also measure CLOCK_REALTIME, which loses a few ticks during the boot."""
+        super()._calibrate_clocks(connection)
+        if self.lab.mode == 'virtual':
+            return
+        timers = connection.submit('get', '/proc/timer_list').result(BOOT_TIMEOUT)
+        boot_ns = int(re.search(r'clock 1:.*?\.offset: +(\d+)', timers, re.S)[1])
+        self._epoch_ns = boot_ns - round(connection.clock_offset * 1e9)
 
     def put(self, path, data, mode=0o644):
         if len(data) <= MAX_SERIAL_PUT:

@@ -45,7 +45,7 @@ def _step_times(survivors, since, failure):
     for node in survivors:
         lines = [(event.time, event.text) for event in node.find_kernel('', since)]
         lines += [(time, entry['log_code']) for entry in node.query('log')
-                  if (time := node.lab.time_of(entry['time_ns'])) >= failure]
+                  if (time := node.host.time_of(entry['time_ns'])) >= failure]
         for time, text in lines:
             for name, _, pattern in STEPS:
                 if match := re.search(pattern, text):

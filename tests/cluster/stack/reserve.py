@@ -186,7 +186,7 @@ class ReserveCluster(Filesystems):
         pattern is matched against "CODE NODEID TEXT". Entries before start are ignored.
         """
         for entry in self.cluster[nodeid].query('log'):
-            time = self.lab.time_of(entry['time_ns'])
+            time = self.lab.hosts[nodeid].time_of(entry['time_ns'])
             if time >= start and re.match(
                     pattern, f'{entry["log_code"]} {entry.get("nodeid", 0)} {entry["text"]}'):
                 return time
@@ -224,6 +224,6 @@ class ReserveCluster(Filesystems):
         """
         off = self.wait_logged(survivor, powered_off_log_pattern(victim), start)
         fenced = self.check_fenced(victim, start)
-        assert RESET < off - fenced <= OFF_AFTER_FENCE, \
+        assert off - fenced > RESET and self.lab.meets_time_limit(off - fenced, OFF_AFTER_FENCE), \
             f'node {victim} was declared off {off - fenced:.2f} s after its storage fence'
         return fenced, off

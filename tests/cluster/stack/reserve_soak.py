@@ -432,9 +432,10 @@ class IscsiSoak(Soak):
               f'survivors writing {written - view:.2f} s, victim declared off {off - view:.2f} s')
         blocked = begin < view + WRITES_AFTER_VIEW and plan.blocked_seconds()
         unblocked = max(view, begin + blocked) if blocked else view
-        assert written - unblocked <= WRITES_AFTER_VIEW
+        assert self.lab.meets_time_limit(written - unblocked, WRITES_AFTER_VIEW)
         # A path fault must not delay the fence, because one working path is enough.
-        assert fenced - (unblocked if plan.fault in ARRAY_FAULTS else view) <= WRITES_AFTER_VIEW
+        earliest = unblocked if plan.fault in ARRAY_FAULTS else view
+        assert self.lab.meets_time_limit(fenced - earliest, WRITES_AFTER_VIEW)
 
     def _wait_for_all_paths(self, nodeid):
         cluster, host = self.cluster, self.lab.hosts[nodeid]

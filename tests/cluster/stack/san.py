@@ -173,6 +173,11 @@ class San:
         """Make the target delay the writes of this node only. Node ID 0 ends the delay."""
         self.target.put('/sys/module/target_core_iblock/parameters/hold', f'{IQN}:{nodeid}', 0o200)
 
+    def wait_held_write(self, nodeid, start):
+        """Wait until the target has delayed a write of this node."""
+        self.lab.poll(lambda: self.target_log_times(f'holds {IQN}:{nodeid}', start),
+                      what=f'the target to hold a write of node {nodeid}')
+
     def separate_alua_group(self):
         """Give the second portal its own ALUA state for the first disk. Call before connect().
 
@@ -205,7 +210,7 @@ class San:
         """
         events = self.lab.events.find(rf'^lab (\d+): {pattern}$', self.target.nodeid, 'kernel')
         return [time for event in events
-                if (time := self.lab.time_of(int(event.match[1]))) >= start]
+                if (time := self.target.time_of(int(event.match[1]))) >= start]
 
     def writes(self, nodeid, start):
         """Return the times at which writes of a node reached a disk."""
