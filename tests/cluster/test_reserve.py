@@ -306,7 +306,7 @@ def test_longest_allowed_failure_timeout_does_not_expire_the_survivors_leases(la
     cluster.up()
     cluster.start_dlmd()
     cluster.write()
-    cluster.san.target.pause(keep_frames=True)
+    cluster.san.target.pause(clock_runs=True, keep_frames=True)
     lab.sleep(2 + lab.rng.random())
     lab.hosts[1].kill()
     lab.sleep(13)
@@ -315,7 +315,7 @@ def test_longest_allowed_failure_timeout_does_not_expire_the_survivors_leases(la
 
 
 @pytest.mark.release
-@one_disk
+@pytest.mark.lab(disk_size=DISK_MIB, any_dlm=False)  # FRAME_DELAY needs virtual time
 def test_lease_starts_when_the_probe_is_sent_not_when_it_completes(lab):
     """R6: the target stalls for 4 s. Node 3 gets the late replies, but can send no new request."""
     cluster = ReserveCluster(lab).start()

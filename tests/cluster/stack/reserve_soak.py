@@ -189,14 +189,15 @@ def disk_loss(soak, victim):
 
 def hang(soak, victim):
     """Hang the host, and then reset it as a hardware watchdog would. softdog would hang too."""
-    soak.lab.hosts[victim].pause()
+    soak.lab.hosts[victim].pause(clock_runs=True)
     soak.lab.sleep(WATCHDOG)
     soak.lab.hosts[victim].kill()
 
 
 def long_pause(soak, victim):
     """Pause the host and its watchdog, and resume them after the node has been declared off."""
-    soak.lab.hosts[victim].pause()
+    # User-mode Linux cannot stop its clock in real time.
+    soak.lab.hosts[victim].pause(clock_runs=soak.lab.mode == 'realtime')
     soak.lab.sleep(2 * reserve.OFF_AFTER_FENCE)
     soak.lab.hosts[victim].resume()
 
