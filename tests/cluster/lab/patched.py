@@ -35,9 +35,11 @@ def series_directory(release):
 
 
 def find_test_patch(kernel, name):
-    """Return the path of NAME-SERIES.patch for this kernel if it exists, or else of NAME.patch."""
-    specific = TEST_PATCHES / f'{name}-{series_directory(kernel.release).name}.patch'
-    return specific if specific.exists() else TEST_PATCHES / f'{name}.patch'
+    """Return the path of a test patch. NAME-6.12.patch replaces NAME.patch from Linux 6.12 on."""
+    newer = TEST_PATCHES / f'{name}-6.12.patch'
+    if series_directory(kernel.release).name != '6.1' and newer.exists():
+        return newer
+    return TEST_PATCHES / f'{name}.patch'
 
 
 def apply(patch, tree):
