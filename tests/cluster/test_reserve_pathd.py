@@ -337,7 +337,7 @@ class DaemonKiller:
             lab.sleep(lab.rng.uniform(0.05, 1.5))
             lab.wait_until(lambda job=job: not job.running and host.state != 'paused' or
                            host.state == 'off', 600, f'{name} to end')
-            if host.state != 'up' or host.agent is not agent or jobs[nodeid] is not job:
+            if host.state != 'up' or not agent.connected or jobs[nodeid] is not job:
                 continue
             jobs[nodeid] = (reserve.start_watchdogd(host) if name == 'watchdogd' else
                             start_pathd_with_breakpoint(
