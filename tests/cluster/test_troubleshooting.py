@@ -208,7 +208,7 @@ def test_documented_command_diagnoses_a_gfs2_withdrawal(lab):
         pytest.skip('this kernel crashes after a withdrawal')
     start_and_mount_gfs2(lab)
     third.start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
-    lab.wait_for('File system withdrawn', 3, 'kernel', timeout=60)
+    lab.wait_for('[Ff]ile system withdrawn', 3, 'kernel', timeout=60)
     wait_diagnosis(third, 'GFS2 has withdrawn', 'node3 has withdrawn from a GFS2 filesystem')
 
 
