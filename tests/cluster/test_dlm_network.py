@@ -265,6 +265,7 @@ def test_node_that_loses_its_dlm_address_is_evicted(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(providers=['cman'])  # corosync sends large packets too, and loses quorum
 def test_recovery_completes_after_the_path_mtu_shrinks(lab):
     """Only DLM recovery sends large packets. New mounts are refused until the MTU is corrected."""
     lab.run_on_all(ADD_BRIDGE)

@@ -54,8 +54,9 @@ def test_reload_does_not_disturb_writes_mounts_or_recovery(lab):
 def test_node_reboots_if_the_daemon_is_killed(lab):
     """The node must reboot, because its lock state was lost with the killed vcs-dlmd."""
     cluster, host = Cluster(lab), lab.hosts[3]
-    # The daemon keeps nothing in /run, which may be full or get emptied.
-    host.run('mount -t tmpfs -o size=64k tmpfs /run && ! dd if=/dev/zero of=/run/full')
+    # The daemon keeps nothing in /run, which may be full or get emptied. Corosync does need /run.
+    if lab.provider.PROVIDER == 'cman':
+        host.run('mount -t tmpfs -o size=64k tmpfs /run && ! dd if=/dev/zero of=/run/full')
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_per_node_writers(3)
     host.run('rm -r /run/*')
