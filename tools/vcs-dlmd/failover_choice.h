@@ -34,11 +34,11 @@ struct failover_choice {
 	unsigned int rejected;
 	/* For each link, how many rounds are left until its last loss is forgotten. */
 	uint16_t penalty[VCS_LINKS_MAX];
-	/* Rounds until the next TCP test, or 0. Counts only rounds in which another link replies. */
+	/* Rounds until the next TCP test, or 0. A round counts only if another link replies. */
 	unsigned int tcp_test_in;
 	/* The last TCP test has failed, and is to be repeated. */
 	bool is_retest_due;
-	/* Set by the caller if the DLM's connection is stalled; cleared once TCP has been tested. */
+	/* Set by the caller if the DLM's connection is stalled; cleared after the TCP test. */
 	bool is_stalled;
 };
 
