@@ -156,9 +156,9 @@ static void fill_outbox_stall_locked(const struct vcs_listener_state *st,
 	s64 age_ms;
 
 	lockdep_assert_held(&st->cluster->lock);
-	oldest = list_first_entry_or_null(&st->outbox, struct vcs_group_message, node);
-	if (!oldest)
+	if (list_empty(&st->outbox))
 		return;
+	oldest = list_first_entry(&st->outbox, struct vcs_group_message, node);
 	age_ms = ktime_ms_delta(ktime_get(), oldest->queued);
 	if (age_ms < OUTBOX_STALL_MS ||
 	    !vcs_find_local_slot_locked(st->cluster, st->name, st->number, &group))
