@@ -8,9 +8,6 @@ from stack.cluster import Cluster
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 
-# In Linux 6.1 a withdrawal hangs if it coincides with the periodic statfs sync.
-NO_STATFS_SYNC = 'noatime,statfs_quantum=3600'
-
 
 def start_withdrawal(host, name='gfs'):
     return host.start(f'echo 1 >/sys/fs/gfs2/lab:{name}/withdraw')
@@ -22,7 +19,7 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     cluster = Cluster(lab)
     cluster.form()
     gfs2.start_dlmd(cluster)
-    bad, good = (gfs2.Gfs2(cluster, name, device, f'/mnt/{name}', NO_STATFS_SYNC)
+    bad, good = (gfs2.Gfs2(cluster, name, device, f'/mnt/{name}', gfs2.NO_STATFS_SYNC)
                  for name, device in zip(('bad', 'good'), gfs2.split_disk_in_two(lab)))
 
     def start_writer(filesystem, nodeid):
@@ -174,7 +171,7 @@ def test_journal_of_a_withdrawn_node_is_replayed(lab):
     """Since Linux 6.18, GFS2 replays that journal only if the DLM is told to recover the node."""
     if gfs2.crashes_after_withdrawal(lab.hosts[2]):
         pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
-    filesystem = gfs2.Gfs2(Cluster(lab), options=NO_STATFS_SYNC).start(1, 2)
+    filesystem = gfs2.Gfs2(Cluster(lab), options=gfs2.NO_STATFS_SYNC).start(1, 2)
     filesystem.create_file_only_in_journal(2)
     since = lab.cursor()
     start_withdrawal(lab.hosts[2]).result(120)

@@ -573,7 +573,7 @@ def test_read_by_another_node_can_start_a_withdrawal(lab):
     """To demote its lock for the reader, node 2 must write to a disk that it has lost."""
     if gfs2.crashes_after_withdrawal(lab.hosts[2]):
         pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
-    filesystem = gfs2.Gfs2(Cluster(lab), options='noatime,statfs_quantum=3600').start(1, 2)
+    filesystem = gfs2.Gfs2(Cluster(lab), options=gfs2.NO_STATFS_SYNC).start(1, 2)
     filesystem.create_file_only_in_journal(2)
     lab.hosts[2].allow('I/O error')
     since = lab.cursor()

@@ -217,7 +217,8 @@ def dlm_port_blocked(site):
 
 
 @fault(r'tcp:\d|start(:\d)?', tier='release', stalls=False,
-       with_corosync=r'quorum|heartbeat:\d|start(:\d)?', prepare=lambda lab: lab.run_on_all(ADD_BRIDGE))
+       with_corosync=r'quorum|heartbeat:\d|start(:\d)?',
+       prepare=lambda lab: lab.run_on_all(ADD_BRIDGE))
 def path_mtu_shrinks(site):
     """Reduce the MTU and fail a node, because only a recovery sends long messages."""
     site.lab.run_on_all(f'ip link set eth0 mtu {PATH_MTU}')

@@ -35,6 +35,9 @@ END
 chmod +x $program
 '''
 
+# In Linux 6.1 a withdrawal hangs if it coincides with the periodic statfs sync.
+NO_STATFS_SYNC = 'noatime,statfs_quantum=3600'
+
 # Linux 6.1 warns once, harmlessly, when the DLM copies a message into too short a field.
 HARMLESS_WARNING = r'WARNING: .* dlm_add_requestqueue|field-spanning write'
 KERNEL_BUGS = {
