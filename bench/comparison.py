@@ -104,7 +104,7 @@ def copy_disk(source, target):
 
 
 def make_filesystems(cluster, count, journal, image=None):
-    """Restore the filesystems from the file image, or create them and save that file.
+    """Restore the filesystems from image. If that file is missing, create them and save them there.
 
     All stacks use the same image because mkfs.gfs2 puts each journal head at a random position.
     Recovery must search for the head, and the varying search time would distort the comparison.
@@ -206,7 +206,7 @@ def measure_posix_locks(cluster):
 
 
 def measure_idle_overhead(cluster):
-    """Return the bytes per second and the CPU percentage that membership costs an idle node."""
+    """Return the bytes per second and the CPU percentage that membership uses on an idle node."""
     lab = cluster.lab
 
     def read_tx_bytes_and_cpu_time():
@@ -455,7 +455,8 @@ PARTS = dict((
                    make_measure_func(measure_posix_locks, EQUAL_TIMEOUTS, rounds=3),
                    format_lock_rate_table),
     make_benchmark('starved',
-                   f'Runs in which {LOAD_SECONDS} seconds of load got a healthy node evicted',
+                   'Number of runs in which a healthy node was evicted during '
+                   f'{LOAD_SECONDS} seconds of load',
                    make_measure_func(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
                                      cases=[(load,) for load in LOADS]), format_starvation_table),
     make_benchmark('idle', 'Network traffic and CPU use of an idle node in a cluster of three',
@@ -464,6 +465,7 @@ PARTS = dict((
 ))
 # These benchmarks run only on request, because they build an image of an installed Debian.
 INSTALLED_PARTS = dict((
-    make_benchmark('realtime', f'An installed node with GFS2 under {LOAD_SECONDS} seconds of load',
+    make_benchmark('realtime', f'Effect of {LOAD_SECONDS} seconds of real-time load on an '
+                               'installed node with GFS2',
                    measure_realtime_load, format_realtime_table),
 ))

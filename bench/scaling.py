@@ -62,7 +62,7 @@ def draw_timeline():
     largest = max(results.load('scale'), key=nodes_and_filesystems)
     results.DOCUMENT.with_name('timeline.svg').write_text(charts.draw_recovery_steps(
         f'One of {largest["nodes"]} nodes with {largest["filesystems"]} filesystems fails: '
-        'seconds since then, in virtual time',
+        'seconds since the failure, in virtual time',
         [(f'{name} ({cause})', step['first'], step['last'])
          for name, cause, step in recovery_timeline.list_steps(largest)]))
 
@@ -117,13 +117,13 @@ PARTS = {
     'scale': results.Part('Recovery of 3 to 16 nodes with 1 to 50 filesystems, in virtual time',
                           functools.partial(measure_recovery, 'virtual', (3, 8, 16), 1),
                           format_recovery_report, draw_timeline),
-    'patched': results.Part('The same with the patched DLM',
+    'patched': results.Part('Like "scale", but with the patched DLM',
                             functools.partial(measure_recovery, 'virtual', (3, 8, 16), 1,
                                               patched=('dlm',)),
                             format_recovery_report),
-    'native': results.Part('The same with 3 nodes and the stock DLM, in real time',
+    'native': results.Part('Like "scale", but with 3 nodes and in real time',
                            functools.partial(measure_recovery, 'realtime', (3,), 3),
                            format_recovery_report),
-    'journals': results.Part('The cost of small journals in daily use, in virtual time',
+    'journals': results.Part('Effect of the journal size on normal use, in virtual time',
                              measure_journal_sizes, format_journal_size_report),
 }

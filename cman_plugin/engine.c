@@ -290,7 +290,8 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		return CMAN_DROP_STATE;
 	/*
 	 * A peer that sends with the new key no longer accepts the old key, so switch to the new
-	 * key before sending a probe. Even a replayed packet proves that the new key is in use.
+	 * key before sending a probe. This needs no replay check: even a replayed packet proves
+	 * that the new key is in use.
 	 */
 	if (packet->next_key && !packet->foreign)
 		cman_keys_switch_tx_key(&engine->keys);
@@ -373,8 +374,8 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
 /*
  * Handle a notice that this node was removed (safety.rst, T3), and reply with a heartbeat. A sender
  * that can still decrypt our heartbeat responds with the current nodelist, which this node then
- * stores. Our replies are not rate limited, because replayed notices could exhaust the limit and
- * suppress the reply to a genuine notice.
+ * stores. Our replies are not rate limited, because replayed notices would use up any limit, and a
+ * genuine notice would then get no reply.
  */
 static enum cman_drop receive_removal_notice(struct cman_engine *engine,
 					     const struct cman_packet *packet,

@@ -27,7 +27,7 @@ enum cman_mismatch {
 
 /*
  * Size of the mismatch list. To keep forged packets from flooding the log, nothing is logged while
- * the list is full. Half of the list is reserved for packets whose source address is in the
+ * the list is full. Half of the entries are reserved for packets whose source address is in the
  * nodelist.
  */
 #define CMAN_MISMATCHES_MAX	16

@@ -29,8 +29,8 @@ static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED);
 static_assert((int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
 /*
- * Reassign @remote to node @nodeid. If @remote is already in use, the reassignment happens only
- * before the local node has become a member.
+ * Assign @remote to node @nodeid. An entry that is already in use changes its node ID only before
+ * the local node has become a member.
  */
 static void remote_reassign_nodeid(struct cman_remote *remote, u32 nodeid)
 {

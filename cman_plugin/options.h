@@ -13,7 +13,7 @@
  *	profile=P		timing profile: real, virtual or fast
  *	heartbeat=MS		heartbeat interval; overrides the profile
  *	dead_threshold=COUNT	missed heartbeats until a node is suspect; overrides the profile
- *	two_node=0|1		one node is quorate, but must fence the other before removing it
+ *	two_node=0|1		either of two nodes can continue alone after fencing the other
  *	tie_breaker=0|1		in an even split, the half with the lowest voting ID is quorate
  *	wait_for_all=0|1	form a cluster only with all nodes; implied by two_node
  *	join_wait=SECONDS	how long a majority waits for other nodes before forming a cluster

@@ -142,9 +142,10 @@ void cman_remote_check_source_locked(struct cman_engine *engine,
 }
 
 /*
- * Check the source address of a packet that has already arrived on another link. Probe an unknown
- * source address only while link 0 is down. A successful probe makes that address the new address
- * of link 0, and an attacker could resend a packet from another of the sender's addresses.
+ * Check the source address of a packet that has already arrived on another link. A successful probe
+ * makes an unknown source address the new address of link 0. An attacker could exploit that to move
+ * a working link 0, by resending a packet from another of the sender's addresses. So probe an
+ * unknown address only while link 0 is down.
  */
 void cman_check_dup_packet_source_locked(struct cman_engine *engine,
 					 const struct cman_packet *packet)

@@ -256,8 +256,8 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		u64 verified_mask = 0, live_mask = 0;
 
 		/*
-		 * Skip our own node ID. Another host that uses the same ID gets only probes from
-		 * this node.
+		 * Skip our own node ID. If another host uses the same ID, this node sends it only
+		 * probes.
 		 */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;

@@ -169,7 +169,7 @@ static void update_timer_period_locked(void)
 	u64 period = TIMER_SLOW_NS;
 
 	lockdep_assert_held(&tickers_lock);
-	/* Use a period that divides the ticker's period, so that the timer fires on each tick. */
+	/* The timer must fire on each tick, so choose a period that divides the ticker's period. */
 	list_for_each_entry(ticker, &tickers, node)
 		period = min_t(u64, period,
 			       div64_u64(ticker->period_ns,

@@ -55,7 +55,7 @@ struct vcs_nodelist {
  * struct vcs_nodelist_blob - the stored nodelist, as passed to join()
  * @data: the last stored serialized nodelist, which overrides the nodes of the join request; wiped
  *        after join()
- * @len: length of @data; 0 means that the nodes of the join request are the stored nodelist
+ * @len: length of @data; if 0, the join request's own nodes serve as the stored nodelist
  *
  * The pointer in struct vcs_join_args is NULL if user space does not store nodelists.
  */
@@ -74,9 +74,10 @@ struct vcs_nodelist_blob {
  *       (config_version is not current), -EBUSY (retry later), -EINVAL (not a valid successor),
  *       -E2BIG, -EAFNOSUPPORT (bad address), -ERANGE (failure timeout too short), -ENOKEY (no key
  *       to change), -ENOTCONN (no quorum), -EPROTONOSUPPORT (a member cannot store @nodelist),
- *       -EHOSTDOWN (a node that lost its votes by force must rejoin first) or -ENOLINK (too few
- *       nodes of @nodelist are present). With @force also -EISCONN (a majority is present),
- *       -EADDRINUSE (a node that should be off is reachable) or -EIDRM (this node was removed).
+ *       -EHOSTDOWN (a node that was missing when quorum was forced must rejoin first) or -ENOLINK
+ *       (too few nodes of @nodelist are present). With @force also -EISCONN (a majority is
+ *       present), -EADDRINUSE (a node that should be off is reachable) or -EIDRM (this node was
+ *       removed).
  * @stored: Record that user space has saved nodelist @config_version on the local disk. Return 0 or
  *          -ESTALE.
  *

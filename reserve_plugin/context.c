@@ -79,8 +79,9 @@ static void ctx_update_disks_locked(struct reserve_ctx *ctx)
 
 	ctx->disks_are_agreed = ctx->unfence->disks_are_agreed;
 	/*
-	 * Reset the lease, because the new list might lack the disk whose probe started the lease.
-	 * A reset is safe only before unfencing, while the node cannot have joined any group.
+	 * Treat the lease as not yet started, because the new list might lack the disk whose probe
+	 * started it. This is safe only before unfencing completes, while the node cannot have
+	 * joined any group.
 	 */
 	if (!ctx->unfenced)
 		ctx->disk_renewed_ms = 0;

@@ -37,7 +37,7 @@ static bool text_is_printable_ascii(const char *text)
 
 /*
  * Return the disk with the lowest ID that is at least @id, or NULL. Disks are hidden from user
- * space until the local reservation key is final.
+ * space until the lease flag of the local reservation key has been decided.
  */
 static struct reserve_disk *disk_find_id_or_next_locked(u64 id)
 {

@@ -122,7 +122,7 @@ static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_
 /*
  * Complete a fence request whose preempt has succeeded. If the request needs the victim powered
  * off, first wait for the victim's lease to expire (reserve.rst, R6). Each new request waits the
- * full time again, because a majority of the nodes might have renewed the victim's lease since the
+ * full time again, because the victim might have renewed its lease over the network since the
  * previous request.
  */
 static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64 now)
@@ -187,8 +187,8 @@ DECLARE_DELAYED_WORK(reserve_fence_work, fence_poll_workfn);
 
 /*
  * Return the struct reserve_fence of an earlier request for the same incarnation, or else recycle
- * the entry of ctx->fences that has been idle longest. Returns NULL if the incarnation already has
- * a pending request, or if all of ctx->fences are in use.
+ * the unused entry of ctx->fences whose last request is oldest. Returns NULL if the incarnation
+ * already has a pending request, or if all of ctx->fences are in use.
  */
 static struct reserve_fence *fence_find_or_alloc_locked(struct reserve_ctx *ctx,
 							const struct vcs_fence_request *request)

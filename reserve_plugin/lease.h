@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The lease (reserve.rst, R6). A node with a watchdog sets a flag in its reservation key, and
- * thereby promises to stop within RESERVE_OFF_MS after the key is preempted. The lease is renewed
+ * The lease. A node with a watchdog sets a flag in its reservation key, and thereby promises to
+ * stop within RESERVE_OFF_MS after the key is preempted (reserve.rst, R6). The lease is renewed
  * whenever a probe succeeds, that is, a disk confirms the node's key or a majority confirms its
  * membership. The timeline starts at the last successful probe:
  *

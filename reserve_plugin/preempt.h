@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Tracks the removal of one node's reservation key from all disks, and decides which disk needs a
- * command next. R2 to R4 are rules in reserve.rst. The states of each disk are:
+ * command next. The states of each disk are:
  *
  *	UNREAD --READ KEYS--> FOUND --PREEMPT AND ABORT--> BUSY --> FOUND --READ KEYS--> DONE
  *	   |                    |                                 (aborted)
  *	   +-----READ KEYS------+--> NO_KEY
  *
- * R2. Only a successful PREEMPT AND ABORT of a registered key guarantees that the victim's writes
- * have ended. A missing key is no such guarantee: another node may be preempting the key while the
- * victim's writes are still in flight.
+ * Only a successful PREEMPT AND ABORT of a registered key guarantees that the victim's writes have
+ * ended (reserve.rst, R2). A missing key is no such guarantee: another node may be preempting the
+ * key while the victim's writes are still in flight.
  *
- * R3. No disk is preempted until the same key has been found on all disks that are part of the
- * fence. A node that cannot reach all disks thus leaves the keys in place, and another node can
- * still fence the victim. If the victim has two different keys, the fence fails, because either key
- * might be in use.
+ * No disk is preempted until the same key has been found on all disks that are part of the fence
+ * (reserve.rst, R3). A node that cannot reach all disks thus leaves the keys in place, and another
+ * node can still fence the victim. If the victim has two different keys, the fence fails, because
+ * either key might be in use.
  *
- * R4. The first disk in name order is preempted before all other disks. Two nodes that fence each
- * other therefore race on the same disk, and only one of them wins.
+ * The first disk in name order is preempted before all other disks. Two nodes that fence each other
+ * therefore race on the same disk, and only one of them wins (reserve.rst, R4).
  */
 #ifndef RESERVE_PREEMPT_H
 #define RESERVE_PREEMPT_H

@@ -8,7 +8,8 @@
  * late REGISTER on another path (reserve.rst, R5). So once the node is allowed to write to the
  * disk, each path is opened exclusively (path->claim) before the key is registered on that path.
  * The open fails if multipath is using the path, and otherwise keeps multipath from adding the
- * path. During the join, paths are registered even if the exclusive open fails.
+ * path. Before the node may write to the disk, paths are registered even if the exclusive open
+ * fails.
  *
  * The path stays open exclusively until the key is verified, that is, until the new registration is
  * known to precede any fence of this node. Once the new path is registered, the module probes the
@@ -16,8 +17,8 @@
  * atomically. So if that other path is still registered, no fence has happened yet, and a later
  * fence will remove both registrations. If no usable path responds, a lease renewal by the majority
  * gives the same guarantee, provided that the view has not changed since a disk last confirmed the
- * key. A renewal in a later view gives no such guarantee, because a fenced node can become quorate
- * by powering off the other nodes.
+ * key. A renewal in a later view gives no such guarantee, because a storage-fenced node can obtain
+ * a new, quorate view by powering off the other nodes.
  *
  * Deleting a device ends the exclusive open, but the path stays registered on the disk. The node
  * therefore reboots if a device is deleted before its key has been verified.
@@ -69,7 +70,7 @@ int reserve_end_unfence_locked(struct reserve_path *path)
 /*
  * Return true if @path was certainly registered before any fence of this node. That is the case if
  * the disk has no unverified REGISTER. It is also the case if, after the key was seen on @path, a
- * probe has succeeded or the majority has renewed the lease.
+ * probe has succeeded, or the majority has renewed the lease and the view is unchanged.
  */
 static bool key_is_verified_locked(const struct reserve_path *path)
 {
@@ -195,8 +196,9 @@ int reserve_try_register_relock(struct reserve_worker *worker)
 	struct reserve_path *path = worker->path;
 
 	/*
-	 * Register the key only while the path's other workers are idle. If another worker still
-	 * had a preempt in flight, the new, unverified registration could let that preempt succeed.
+	 * Register the key only while no other worker of this path is queued or running. If another
+	 * worker still had a preempt in flight, the new, unverified registration could let that
+	 * preempt succeed.
 	 */
 	if (hweight_long(path->active_workers) > 1 || !path->disk->unfenced)
 		return -ENODATA;

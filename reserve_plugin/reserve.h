@@ -68,8 +68,9 @@ struct reserve_disk {
 	bool unregister;		/* unregister the local key when a path is removed */
 	u32 nr_register_sent;		/* paths with register_sent set, including deleted paths */
 	/*
-	 * View generation of the pending REGISTER, or of a later successful probe. A lease renewal
-	 * by the majority verifies the REGISTER only in that view; see register.c.
+	 * Generation of the view in which the unverified REGISTER, or a later successful probe, was
+	 * sent. A lease renewal by the majority verifies the REGISTER only in that view; see
+	 * register.c.
 	 */
 	u64 register_generation;
 	/* start time of the oldest probe not yet answered on a path that can carry I/O, or 0 */

@@ -42,10 +42,7 @@ static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 {
 	struct reserve_ctx *ctx = disk->ctx;
 
-	/*
-	 * Do not start the lease if the probe was slow: the lease would expire before its first
-	 * renewal.
-	 */
+	/* A lease counts from the probe's send time, so a slow probe would start a stale lease. */
 	if (!ctx->disk_renewed_ms && reserve_now_ms() - sent_ms > RESERVE_FRESH_MS)
 		return;
 	if (reserve_disk_is_active(disk))

@@ -90,7 +90,7 @@ def pytest_runtest_makereport(item):
                     for name in ('provider', 'provider_source', 'provider_options')
                     if (value := item.config.getoption(name))]
         if rounds := os.environ.get('ROUNDS'):
-            # ROUNDS determines which batches of a soak test exist.
+            # Include ROUNDS, because it determines which batches of a soak test exist.
             command.insert(0, f'ROUNDS={rounds}')
         report.sections.append(('to repeat this test', shlex.join(command)))
 

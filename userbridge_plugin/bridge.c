@@ -90,9 +90,9 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
-	 * Keep a pending timer that expires by @next, because the tick work reschedules itself. But
-	 * rearm the timer if its deadline has already passed. A timer can be late after a system
-	 * suspend, during which jiffies stop.
+	 * Leave a pending timer alone if it expires by @next, because the tick work reschedules
+	 * itself. But rearm a timer that is overdue, as happens after a system suspend, during
+	 * which jiffies stop.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;

@@ -645,8 +645,8 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	if (err)
 		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
 	/*
-	 * Mark the bridge as resumed before notifying the core. If the daemon is lost between the
-	 * two steps, the cluster is then suspended again.
+	 * Mark the bridge as resumed before notifying the core. In this order, losing the daemon
+	 * between the two steps suspends the cluster again instead of going unnoticed.
 	 */
 	mutex_lock(&bridge->lock);
 	ub_clear_suspended(&bridge->state);
@@ -868,7 +868,7 @@ static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
 	if (err != -EAGAIN)
 		return err ? ub_report_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
-			   "NODEID: the joining node has a pending fence; delay its join and retry");
+			   "NODEID: the node may still need to be fenced; delay its join and retry");
 }
 
 static int ub_cmd_store_state(struct ub_bridge *bridge, struct genl_info *info)

@@ -74,7 +74,7 @@ int ub_claim_ownership(struct ub_state *state, u64 owner, u64 cookie, u32 deadli
 int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 		   struct ub_error *error);
 int ub_check_not_leaving_or_suspended(const struct ub_state *state, struct ub_error *error);
-/* Remove the owning daemon. Returns true if the cluster becomes suspended as a result. */
+/* Revoke the daemon's ownership. Returns true if the cluster becomes suspended as a result. */
 bool ub_drop_owner(struct ub_state *state, u64 now);
 int ub_validate_resume_cmd(const struct ub_state *state,
 			   const struct vcs_uuid *uuid, u64 generation,

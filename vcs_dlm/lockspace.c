@@ -8,8 +8,8 @@
  * members have sent LS_MSG_READY, the DLM is started. When the DLM has recovered, the listener
  * calls vcs_listener_done().
  *
- * Operations that fail with -ENOMEM are retried, because the core reboots any existing member of
- * the lockspace whose start() fails.
+ * Operations that fail with -ENOMEM are retried, because a failed start() reboots the node if it is
+ * already a member of the lockspace.
  *
  * Lock order: lockspaces_lock, lockspace.lock, plocks.lock. dlm_manager_stop() is called with
  * lockspaces_lock and lockspace.lock held, and waits for lockspace_on_recovered(), which must
@@ -174,7 +174,7 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 /*
  * Fail the start() only if this node is still joining the lockspace, because a failed start()
  * reboots an existing member. If members are incompatible, the joining members fail their start(),
- * which is enough to abort the recovery.
+ * and that alone aborts the recovery.
  */
 static void lockspace_fail_if_joining_locked(struct lockspace *ls, int error)
 {
@@ -243,7 +243,7 @@ static void lockspace_save_membership_locked(struct lockspace *ls, const struct 
 /*
  * Make the joining members fail their join, because the local DLM cannot use the address of one of
  * them. A joining member does not necessarily detect the problem itself, because the address that
- * it knows for this node can differ.
+ * it has for this node can differ from the one that this node uses.
  */
 static void lockspace_refuse_new_members_locked(struct lockspace *ls)
 {
@@ -548,8 +548,8 @@ static int lockspace_register_listener(struct lockspace *ls, const char *cluster
 		return err;
 
 	/*
-	 * Without a view, this node is not a cluster member. Fail the mount, which would otherwise
-	 * hang until this node rejoins.
+	 * If there is no view, this node is not a cluster member. Fail the mount, which would
+	 * otherwise hang until this node rejoins.
 	 */
 	view = vcs_view_get(&ls->listener);
 	vcs_view_put(view);

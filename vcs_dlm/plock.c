@@ -354,8 +354,9 @@ static bool request_can_be_undone_locked(struct plocks *plocks, const struct plo
 
 /*
  * Detach a killed task from its request, so that the task can exit at once: delivery of the request
- * may be blocked until a fence completes. The lock owner may outlive the task, so detaching must
- * not add or remove any lock of that owner. Returns true if the task no longer owns the request.
+ * may be blocked until a fence completes. The lock owner may outlive the task, so refuse to detach
+ * if undoing a lock request would also release other locks of that owner. Returns true if the task
+ * no longer owns the request.
  */
 static bool request_detach_killed_task_locked(struct plocks *plocks, struct plock_request *request)
 {
@@ -374,7 +375,7 @@ static bool request_detach_killed_task_locked(struct plocks *plocks, struct ploc
 	return true;
 }
 
-static int request_wait(struct plocks *plocks, struct plock_request *request)
+static int wait_for_request(struct plocks *plocks, struct plock_request *request)
 {
 	bool detached;
 	int result;
@@ -474,7 +475,7 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 	request->file = file;
 	request->fl = fl;
 	mutex_unlock(&plocks->lock);
-	return request_wait(plocks, request);
+	return wait_for_request(plocks, request);
 }
 
 void plocks_init(struct plocks *plocks, struct vcs_listener *listener, u32 local_nodeid)

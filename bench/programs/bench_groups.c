@@ -33,7 +33,7 @@ static unsigned int times = 20;
 module_param(times, uint, 0444);
 MODULE_PARM_DESC(times, "number of joins per read");
 
-/* Pause after leaving the groups, so that the other nodes can finish their recoveries. */
+/* Delay after leaving the groups, so that the other nodes can finish their recoveries. */
 #define PAUSE_MS	200
 
 struct bench_group {

@@ -282,7 +282,7 @@ static void measure_decision_rate(u32 nr, u32 delay_min, u32 delay_max)
 	       (bench->nodes[0].sm.paxos.slot - slot) / 10);
 }
 
-/* Stops node @n for @ms. With @clock_runs, this simulates CPU starvation; without, a paused VM. */
+/* Pauses node @n for @ms. Simulates CPU starvation if @clock_runs, and otherwise a paused VM. */
 static void node_pause(u32 n, u32 ms, bool clock_runs)
 {
 	bench->nodes[n].paused_until = bench->sim.now + ms;
@@ -314,7 +314,7 @@ static void starve_cpus(void)
 	}
 }
 
-/* Takes all links down. The links return at times up to 1 s apart, as after neighbour discovery. */
+/* Takes all links down. They come back up to 1 s apart, as they do after neighbour discovery. */
 static void take_links_down(void)
 {
 	u32 i;

@@ -170,15 +170,15 @@ bool cman_prev_incarnation_is_fenced(const struct cman_sm *sm, u32 index)
 	       cman_prev_incarnation_is_silent(sm, index);
 }
 
-/* The backoff in admit_delay_next_challenge() is at most 2^BACKOFF_SHIFT_MAX detection times. */
+/* The backoff in admit_delay_next_challenge() is at most 2^BACKOFF_SHIFT_MAX failure timeouts. */
 #define BACKOFF_SHIFT_MAX	6
 
 static void request_join_permission(struct cman_sm *sm, u32 index);
 
 /*
  * Return true if this node may send challenges to joiners. That is the case if this node is an
- * active member and the coordinator. Normally it must also be the Paxos leader, so that a joiner
- * responds to a single node. The exception is a coordinator that cannot become leader without the
+ * active member and the coordinator. Normally it must also be the Paxos leader, so that only one
+ * node challenges a joiner. The exception is a coordinator that cannot become leader without the
  * joiners' votes.
  */
 static bool may_challenge_joiners(const struct cman_sm *sm)
@@ -286,8 +286,8 @@ static void admit_send_challenge(struct cman_sm *sm, const struct cman_from *fro
 }
 
 /*
- * True if a member with the joiner's node ID kept sending heartbeats for longer than the failure
- * detection time after the joiner appeared.
+ * Return true if another host uses the joiner's node ID: the member with that ID was still sending
+ * heartbeats more than one failure detection time after the joiner appeared.
  */
 static bool nodeid_is_in_use(const struct cman_sm *sm, u32 index)
 {
@@ -423,8 +423,9 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 }
 
 /*
- * Return the members that lack a working link to or from joiner @index. Admitting such a joiner
- * would get the node at one end of the broken link fenced, again after every reboot.
+ * Return the members that lack a working link to or from joiner @index. If the joiner were
+ * admitted, the node at one end of the broken link would be fenced, and this would repeat after
+ * every reboot.
  *
  * Return the empty set if the cluster has no quorum, because it then needs the joiner's vote. Also
  * return the empty set while a previous incarnation of the joiner is in the view, because the
@@ -471,8 +472,8 @@ static bool joiner_check_broken_links(struct cman_sm *sm, u32 index)
  * Return true if the core may now be queried about joiner @index. Unless the joiner's previous
  * incarnations are already considered fenced, the query is postponed in two cases:
  *  - a previous incarnation is still in the view, and is not known to be fenced or restarted;
- *  - the JOIN shows that the previous incarnations can do no I/O, so they will need no fence once
- *    their heartbeats have timed out.
+ *  - the JOIN shows that the previous incarnations can do no I/O, but their heartbeats have not
+ *    timed out yet. After the timeout, they will need no fence.
  */
 static bool may_request_join_permission(struct cman_sm *sm, u32 index)
 {

@@ -40,7 +40,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 void cman_admit_tick(struct cman_sm *sm);
 /* Record whether the core permits the join. @cookie identifies the CMAN_ACT_QUERY_ADMIT. */
 void cman_admit_record_join_permission(struct cman_sm *sm, u64 cookie, bool granted);
-/* Require the joiners in @set to prove their presence by responding to a new challenge. */
+/* Treat the joiners in @set as absent until they have responded to a new challenge. */
 void cman_admit_require_new_challenge(struct cman_sm *sm, cman_set set);
 void cman_admit_forget_joiners(struct cman_sm *sm, cman_set set);
 void cman_admit_view_changed(struct cman_sm *sm);

@@ -167,8 +167,8 @@ static void agreed_free_delivered_msgs(struct cman_sm *sm, u64 seq)
 		own->nr_submits--;
 	}
 	/*
-	 * After a daemon restart, next_seq may lag behind @seq. Advance next_seq so that no
-	 * sequence number is used twice.
+	 * If this state was restored from a checkpoint, next_seq may lag behind @seq. Advance
+	 * next_seq so that no sequence number is used twice.
 	 */
 	own->next_seq = max_t(u64, own->next_seq, seq + 1);
 }

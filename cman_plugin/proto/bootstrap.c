@@ -50,8 +50,8 @@ static bool bootstrap_try_accept(struct cman_sm *sm, const struct cman_form_ball
 
 /*
  * Return true if node @index is this node, or is a live peer with matching options that is looking
- * for a cluster. Exclude a peer that cannot receive our heartbeats, because the other nodes might
- * wait in vain for that peer to propose a view.
+ * for a cluster. Return false for a peer that cannot receive our heartbeats, because the other
+ * nodes might wait in vain for that peer to propose a view.
  */
 static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
@@ -91,7 +91,7 @@ static cman_set nodes_unreachable_by_peers(const struct cman_sm *sm, cman_set no
 	return found;
 }
 
-/* Return true if the initial nodelist has only this node, which may be a configuration error. */
+/* True if the initial nodelist has only this node. That may be a configuration error. */
 static bool initial_nodelist_is_single_node(const struct cman_sm *sm)
 {
 	return sm->all == cman_self_bit(sm) && !sm->config.nodes.version;
@@ -168,7 +168,7 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 	return sm->bootstrap.majority_ms + sm->config.join_wait_ms;
 }
 
-/* Return true if a wait for @reason ends when join_wait expires. Other waits are indefinite. */
+/* True if a wait with this @reason ends when join_wait expires. Other waits are indefinite. */
 static bool wait_reason_has_timeout(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
@@ -179,8 +179,8 @@ static bool wait_reason_has_timeout(const struct cman_sm *sm, enum cman_form_wai
  * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
  * majority first waits up to join_wait for nodes that boot late, or indefinitely if
  * must_wait_for_all_nodes() applies. Return false if this node is not eligible for membership. Also
- * return false while a node that is not in our nodelist sends heartbeats, because the first view
- * could not list that node for fencing (safety.rst, P9).
+ * return false while a node that is not in our nodelist sends heartbeats, because such a node
+ * cannot be listed in the first view and so would not be fenced (safety.rst, P9).
  */
 static bool bootstrap_may_form_cluster(const struct cman_sm *sm, cman_set set)
 {
@@ -475,8 +475,8 @@ static void update_condition_start_time(u64 *since_ms, bool cond, u64 now)
 
 /*
  * Return how long to look for an existing cluster before forming a new one. If all configured nodes
- * are in @found, no cluster can exist yet, so one failure detection time is enough. That shorter
- * wait is still needed to detect duplicate node IDs (safety.rst, S5).
+ * are in @found, they are all still looking, so no cluster exists and one failure detection time is
+ * enough. That shorter wait is still needed to detect duplicate node IDs (safety.rst, S5).
  */
 static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {
@@ -486,8 +486,8 @@ static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 
 /*
  * Return true if this node may propose a first view now. The node with the lowest index in @found
- * proposes immediately. In case that node fails to propose, each other node takes over after a
- * delay of one failure detection time per lower-indexed node.
+ * proposes immediately. Every other node is a fallback: it first waits one failure detection time
+ * for each node that has a lower index.
  */
 static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 {
@@ -554,7 +554,10 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	if (sm->role != CMAN_ROLE_DISCOVERING)
 		return;
 	found = first_view_candidates(sm);
-	/* An unknown node prevents bootstrap, so do not run the join_wait timer meanwhile. */
+	/*
+	 * No cluster may form while a node with another nodelist is seen, so keep the join_wait
+	 * timer reset during that time.
+	 */
 	enough = cman_is_majority(sm, found) && !cman_find_any_unknown_node(sm);
 	update_condition_start_time(&form->majority_ms, enough, sm->now);
 	update_condition_start_time(&form->all_ms, may_form_without_waiting(sm, found), sm->now);

@@ -96,9 +96,9 @@ static void save_pre_join_state(struct cman_writer *w, const struct cman_sm *sm)
 }
 
 /*
- * Return the Paxos slot at which the checkpoint starts: the slot of the current view or, if later,
- * the oldest slot from which a lagging member can still catch up. The checkpoint includes all
- * batches that were decided after this slot.
+ * Return the Paxos slot at which the checkpoint starts. The checkpoint includes all batches that
+ * were decided after this slot, for lagging members. Go back as far as paxos.ring and its byte
+ * limit allow, but not beyond the slot of the current view.
  */
 static u64 checkpoint_first_slot(const struct cman_sm *sm)
 {

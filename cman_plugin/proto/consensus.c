@@ -317,8 +317,8 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 
 /*
  * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore names the last
- * slot decided under the same ballot. Before the receiver treats that slot as decided, it checks
- * the ACCEPT as it would check a DECIDE.
+ * slot decided under the same ballot. Such an ACCEPT replaces the DECIDE, so it must pass the same
+ * checks.
  */
 bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 				       const struct cman_from *from,
@@ -328,7 +328,7 @@ bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 	    !cman_paxos_accepted_value_is_decided(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
-	/* Only a batch can be learned this way, because a new view starts a new ballot. */
+	/* An ACCEPT can report only a batch as decided, because a new view starts a new ballot. */
 	return sm->paxos.acceptor.value[0] == CMAN_VALUE_BATCH &&
 	       !cman_must_ignore_paxos_msg(sm, from, msg) && !sm->busy &&
 	       !sm->config.single_decision;
@@ -377,8 +377,8 @@ void cman_consensus_view_changed(struct cman_sm *sm)
 /*
  * Return true if the two nodes of a two_node cluster have storage-fenced each other and both are
  * still running, in which case neither may continue. Each node has then decided a view without the
- * other, so the peer is not in our view but has our generation number. Even a delayed packet proves
- * the mutual fence.
+ * other, so the peer is not in our view but has our generation number. The age of the packet does
+ * not matter: the peer could decide that view only after fencing this node.
  */
 static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)

@@ -10,8 +10,8 @@ void cman_consensus_try_become_leader(struct cman_sm *sm);
 /* True if this node is both the coordinator and the leader, and has no proposal in progress. */
 bool cman_consensus_can_propose(const struct cman_sm *sm);
 /*
- * Return the maximum size of the next batch. The limit keeps the batch from pushing decisions out
- * of paxos.ring that lagging members still need.
+ * Return the maximum size of the next batch. The limit keeps the batch from displacing any decision
+ * in paxos.ring that a lagging member still needs.
  */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm);
 /* Propose paxos.leader.value for the next slot. */
@@ -19,8 +19,9 @@ void cman_consensus_propose(struct cman_sm *sm);
 /* If a quorum has accepted our value, send DECIDE and return true. The caller applies the value. */
 bool cman_consensus_try_decide(struct cman_sm *sm);
 /*
- * Send the deferred DECIDE to the members that can deliver early and were therefore skipped. Do
- * nothing if a new proposal is in progress, because the new ACCEPT already reports the decision.
+ * Send a DECIDE to the members that cman_consensus_try_decide() skipped because they can deliver
+ * the batch without one (early delivery). Do nothing if a new proposal is in progress, because the
+ * new ACCEPT already reports the decision.
  */
 void cman_consensus_flush_decide_msg(struct cman_sm *sm);
 void cman_consensus_tick(struct cman_sm *sm);

@@ -67,7 +67,10 @@ static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 
 	return false;
 }
 
-/* Compare eviction sets @a and @b. Prefer fewer nodes, then fewer votes, then higher indexes. */
+/*
+ * Return true if it is better to evict @a than @b: @a has fewer nodes, or else fewer votes, or else
+ * higher node indexes.
+ */
 static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a, cman_set b)
 {
 	u32 na = cman_set_weight(a), nb = cman_set_weight(b);
@@ -248,7 +251,10 @@ int cman_detect_confirm_powered_off(struct cman_sm *sm, u32 nodeid)
 	return 0;
 }
 
-/* Record peer @index as an unknown node if its nodelist is unrelated, newer or conflicting. */
+/*
+ * If the nodelist of peer @index is unrelated to ours, newer, or in conflict with ours, record the
+ * peer as an unknown node, which keeps this node from forming a cluster.
+ */
 static void update_unknown_node_status(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, index);
@@ -285,8 +291,8 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	u32 i;
 
 	/*
-	 * If the nodelist was forced, treat unknown nodes that have gone silent as powered off
-	 * (safety.rst, P9).
+	 * If the nodelist was forced, assume that the silent nodes outside the nodelist are powered
+	 * off. They then no longer keep a cluster from forming (safety.rst, P9).
 	 */
 	if (sm->config.nodes.forced && !cman_rx_is_recent(sm, unknown->unlisted_ms))
 		unknown->nr_members = 0;
@@ -296,10 +302,13 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	cman_for_each(i, cman_indexes_below(sm->config.nodes.nr)) {
 		struct cman_track *other = &sm->detect.peers[i].other;
 
-		/* Assume that the peer's nodelist differs until the peer sends a new HELLO. */
+		/* The peer's last HELLO shows another nodelist; a new HELLO may clear this. */
 		if (other->nodelist_digest != sm->options.nodelist_digest)
 			other->mismatch = CMAN_OPT_NODELIST;
-		/* A node in the nodelist is no longer unknown: we can fence it (safety.rst, P8). */
+		/*
+		 * A node in the nodelist can be fenced, so it no longer keeps a cluster from
+		 * forming (safety.rst, P8).
+		 */
 		if (sm->all & cman_bit(i))
 			forget_unknown_node(unknown, cman_nodeid(sm, i));
 	}
@@ -600,8 +609,8 @@ static void update_failed_members(struct cman_sm *sm)
 	silent = cman_find_dead_members(&evidence);
 	detect->dead = silent | (sm->members & ended);
 	/*
-	 * A member in its grace period may still return, so its broken links must not cause
-	 * evictions.
+	 * A missing member that is still in its grace period may return, so do not evict any node
+	 * because of a broken link to that member.
 	 */
 	detect->evict = cman_choose_evictions(&sm->config.nodes, &evidence,
 					      detect->dead | members_in_grace_on_any_node(sm));
@@ -650,8 +659,8 @@ static bool any_failure_is_older_than(const struct cman_sm *sm, cman_set set, u6
  * Return the failed members to remove now. All dead members are removed together, one heartbeat
  * interval after the first one was declared dead. Evictions wait longer, because a broken link may
  * recover or turn out to be a node failure. The delay after regaining quorum (QUORUM_HOLDOFF_MS)
- * applies only while a majority is reachable. A minority needs no such delay, because it waits
- * until each silent member is fenced or returns.
+ * applies only while a majority is reachable. A minority needs no such delay, because it cannot
+ * remove a silent member until that member has been fenced or has restarted.
  */
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {

@@ -58,7 +58,7 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	if (msg->type != CMAN_MSG_NODELIST && msg->type != CMAN_MSG_EVICTED)
 		dst &= sm->all & ~cman_self_bit(sm);
 	/*
-	 * Emit a HELLO even if @dst is empty, because the caller saves the last HELLO and sends it
+	 * Emit a HELLO even if @dst is empty, because the engine saves the last HELLO and sends it
 	 * as a reply to nodes that are not in the nodelist.
 	 */
 	if (!dst && msg->type != CMAN_MSG_HELLO)

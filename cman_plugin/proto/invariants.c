@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Consistency checks for the node sets from which a minority derives its right to decide (see
+ * Consistency checks for the node sets that determine whether a minority may decide a value (see
  * struct cman_vote_count and safety.rst, P7). Only tests link this file.
  */
 #include "admit.h"

@@ -45,7 +45,7 @@ void cman_leave_recv_request(struct cman_sm *sm, u32 index)
 
 /*
  * Handle EVICTED from a quorate node that is in another cluster or has a conflicting view. Leave
- * the cluster, unless this node is quorate or was quorate recently.
+ * the cluster only if this node has lacked quorum for two failure detection times.
  */
 static enum cman_drop leave_unless_recently_quorate(struct cman_sm *sm)
 {

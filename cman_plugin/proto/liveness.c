@@ -78,8 +78,8 @@ bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * If an unknown node was a member of some cluster, keep returning the node's ID even after its
- * heartbeats have stopped, because the node may still be doing I/O.
+ * If the node with the other nodelist was a member of some cluster, keep returning its ID even
+ * after its heartbeats have stopped, because the node may still be doing I/O.
  */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm)
 {

@@ -72,8 +72,8 @@ bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index);
  */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm);
 /*
- * Like cman_find_unknown_node_seen_locally(), but also consider the unknown nodes that other
- * bootstrapping nodes report.
+ * Like cman_find_unknown_node_seen_locally(), but also consider the node IDs that other
+ * bootstrapping nodes report in their HELLOs.
  */
 u32 cman_find_any_unknown_node(const struct cman_sm *sm);
 /*

@@ -71,8 +71,8 @@ static inline u32 cman_votes_needed(const struct cman_sm *sm)
 }
 
 /*
- * Return the members that were fenced or have restarted. This node knows of them either from its
- * own work as coordinator (recover.c), or from a proposal that it has accepted.
+ * Return the members that were fenced or have restarted. Either this node established that itself
+ * as coordinator (recover.c), or it has accepted a proposal that lists those members.
  */
 static inline cman_set cman_fenced_or_restarted_members(const struct cman_sm *sm)
 {

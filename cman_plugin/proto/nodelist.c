@@ -87,7 +87,7 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 		       "votes: at least one node must have a vote";
 }
 
-/* Return the address of link @i % VCS_LINKS_MAX of node @i / VCS_LINKS_MAX, or NULL if unused. */
+/* Return address @i, counting VCS_LINKS_MAX links for each node, or NULL if that link is unused. */
 static const struct cman_endpoint *nth_link_addr(const struct cman_nodelist *nodes, u32 i)
 {
 	const struct cman_node *node = &nodes->node[i / VCS_LINKS_MAX];

@@ -112,7 +112,7 @@ bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
  */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 
-/* The encoding version that introduced links 1 to 3, the failure timeout and outdated nodes. */
+/* The encoding version that introduced links 1 to 3, the failure timeout and cman_node.outdated. */
 #define CMAN_NODELIST_FORMAT_LINKS	1
 
 /* Return the oldest version of the encoding that can express @nodes. */
@@ -135,11 +135,15 @@ bool cman_nodelist_preserves_indexes(const struct cman_nodelist *next,
 u32 cman_index_of_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set);
 
 cman_set cman_nodes_with_outdated_nodelist(const struct cman_nodelist *nodes);
-/* Return the version of the last nodelist (possibly @nodes itself) that had no outdated nodes. */
+/*
+ * Return the nodelist version before quorum was forced, or @nodes->version if no node is still
+ * marked as having missed the forced quorum (cman_node.outdated).
+ */
 u64 cman_version_before_forced_quorum(const struct cman_nodelist *nodes);
 /*
  * Return true if @set might have a majority when the votes from before quorum was forced are
- * counted. Call only if @nodes contains an outdated node.
+ * counted. Those votes are recorded only while some node in @nodes has @outdated set, so call only
+ * in that case.
  */
 bool cman_had_majority_before_forced_quorum(const struct cman_nodelist *nodes, cman_set set);
 u32 cman_sum_votes(const struct cman_nodelist *nodes, cman_set set);

@@ -84,7 +84,7 @@ static bool is_live_member(const struct cman_sm *sm, const struct cman_track *tr
 	       cman_uuid_equal(&track->uuid, &sm->state.uuid);
 }
 
-/* Return the members that are alive, are not stalled, and advertise themselves as members. */
+/* Return this node and the members that send HELLOs as members and are not stalled. */
 static cman_set responsive_members(const struct cman_sm *sm)
 {
 	cman_set present = cman_self_bit(sm);

@@ -37,8 +37,8 @@ bool cman_must_ignore_paxos_msg(const struct cman_sm *sm, const struct cman_from
 				const struct cman_msg *msg);
 
 /*
- * Emit CMAN_ACT_QUORATE if the quorum state has changed. The reported state may already be out of
- * date, so the core cannot assume that this node still has quorum.
+ * Emit CMAN_ACT_QUORATE if the quorum state has changed. The state may be out of date by the time
+ * the core receives it, so the report does not prove that this node still has quorum.
  */
 void cman_update_quorum_state(struct cman_sm *sm);
 /*

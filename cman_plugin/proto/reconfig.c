@@ -163,7 +163,8 @@ static void carry_over_outdated_flags(const struct cman_sm *sm, struct cman_node
 }
 
 /*
- * If @next has outdated nodes, copy the version and votes from before quorum was forced into @next.
+ * If @next marks any node as missing at a forced quorum, copy the version and votes from before
+ * quorum was forced into @next.
  */
 static void save_votes_before_forced_quorum(const struct cman_sm *sm, struct cman_nodelist *next)
 {
@@ -205,8 +206,9 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	    coordinator == CMAN_NO_INDEX)
 		return -EBUSY;
 	/*
-	 * Refuse to add a node while any node is outdated. The outdated nodes could form their own
-	 * cluster, and would not fence a node that their old nodelist lacks (safety.rst, T5).
+	 * Refuse to add a node until the nodes that were missing when quorum was forced have caught
+	 * up. They could form their own cluster, and would not fence a node that their old nodelist
+	 * lacks (safety.rst, T5).
 	 */
 	if (cman_nodes_with_outdated_nodelist(next) && added_nodes(sm, next))
 		return -EHOSTDOWN;
@@ -254,8 +256,8 @@ static cman_set nodes_required_to_be_running(const struct cman_sm *sm,
 
 /*
  * Prepare @next as a forced nodelist, which either removes nodes or takes their votes away. The
- * administrator asserts that those nodes are powered off. So that no decision is lost, fail if any
- * other node is down, or has a later decision or nodelist than this node.
+ * administrator asserts that those nodes are powered off. Fail if any of the remaining nodes is
+ * down, or has a later decision or nodelist than this node, because a decision could then be lost.
  */
 static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_nodelist *next)
 {
@@ -292,9 +294,9 @@ static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_node
 	if (!cman_nodelist_is_within_size_limit(sm, next))
 		return -E2BIG;
 	/*
-	 * As in reconfig_start(), refuse to add a node while any node is outdated. Also refuse to
-	 * complete an interrupted change that adds a node, because the outdated nodes might not
-	 * have stored that change (safety.rst, T5).
+	 * As in reconfig_start(), refuse to add a node while any node is marked as missing at a
+	 * forced quorum. Also refuse to complete an interrupted change that adds a node, because
+	 * the missing nodes might not have stored that change (safety.rst, T5).
 	 */
 	if (cman_nodes_with_outdated_nodelist(next) &&
 	    (cman_nodes_eligible_to_join(next) & ~sm->eligible))
@@ -453,7 +455,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		return CMAN_DROP_STALE;
 	if (sm->role != CMAN_ROLE_MEMBER && msg->type != CMAN_MSG_NODELIST)
 		return CMAN_DROP_STATE;
-	/* Ignore a forced nodelist while this cluster is quorate. */
+	/* A quorate cluster keeps its nodelist, even if another node has forced a new one. */
 	if (sm->role == CMAN_ROLE_MEMBER && next->forced && sm->quorate.is_quorate) {
 		cman_log(sm, CMAN_LOG_FORCE_IGNORED, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;

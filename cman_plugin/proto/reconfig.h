@@ -24,8 +24,8 @@ cman_set cman_members_with_stored_version(const struct cman_sm *sm, u64 version)
 /*
  * True if a nodelist mismatch keeps this member from regaining quorum. That is the case if quorum
  * has been lost for two heartbeat timeouts, and a node that is needed for quorum runs as a
- * non-member with a different nodelist. Only a nodelist of this cluster whose version is at least
- * ours counts.
+ * non-member with a different nodelist. The other nodelist must derive from the same initial
+ * nodelist as ours, and must not be older.
  */
 bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm);
 

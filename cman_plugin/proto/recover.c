@@ -58,11 +58,12 @@ static bool fence_all_incarnations_was_requested(const struct cman_sm *sm)
 }
 
 /*
- * Update recover.base, the nodes that have stayed with this coordinator during pre-quorum fencing.
- * While those nodes hold a majority, no other partition can admit a fenced node that reboots. If
- * recover.base loses the majority, clear recover.fenced_all, so that the nodes in that set are
- * fenced again. recover.ended and recover.fenced remain valid, because they refer to specific
- * incarnations. With two_node, no third node could admit the peer, so recover.base is not needed.
+ * Update recover.base, the nodes that this coordinator has seen without interruption during
+ * pre-quorum fencing. While those nodes hold a majority, no other partition has the votes to admit
+ * a fenced node that reboots. If recover.base loses the majority, clear recover.fenced_all, so that
+ * the nodes in that set are fenced again. recover.ended and recover.fenced remain valid, because
+ * they refer to specific incarnations. With two_node, no third node could admit the peer, so
+ * recover.base is not needed.
  */
 static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silent)
 {
@@ -77,8 +78,9 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
 	if (!cman_has_enough_votes(sm, recover->base))
 		forget_fences_of_all_incarnations(sm);
 	/*
-	 * Add nodes to recover.base only if no fence of all incarnations is pending or complete.
-	 * Such a fence relies on the nodes that were present when it was requested.
+	 * A fence of all incarnations stays valid only while the nodes that were present when it
+	 * was requested hold a majority. So add no nodes to recover.base once such a fence is
+	 * pending or complete.
 	 */
 	if (!fence_all_incarnations_was_requested(sm))
 		recover->base = present;
@@ -119,8 +121,8 @@ static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 
 /*
  * Return this node's fence delay. With two_node, the node with the higher ID waits so that its peer
- * wins the fence race. The delay applies to every attempt, because the fence devices of both nodes
- * might recover from a fault at the same time.
+ * wins the fence race. The delay also applies to retries: if the fence devices of both nodes
+ * recover from a fault at the same time, the race starts again.
  */
 static u32 fence_race_delay_ms(const struct cman_sm *sm)
 {
@@ -282,8 +284,8 @@ cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool s
 		if (!fence->covers_all)
 			continue;
 		/*
-		 * Send all joiners a new challenge. Their responses prove that no majority followed
-		 * another coordinator during the fence.
+		 * Send all joiners a new challenge. Their responses show whether they answered
+		 * another coordinator, which could have admitted them, during the fence.
 		 */
 		rechallenge = sm->all;
 		sm->recover.fenced_all |= cman_bit(i);

@@ -5,7 +5,7 @@
 
 #include "state.h"
 
-/* The next two functions return the nodes that must be sent a new join challenge. */
+/* Both functions return the nodes that must be sent a new join challenge. */
 cman_set cman_recover_tick(struct cman_sm *sm);
 cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool success);
 /* Call for each message from member @index: the sender is no longer considered fenced. */

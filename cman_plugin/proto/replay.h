@@ -6,8 +6,9 @@
  *  - a packet is accepted only if the sending incarnation has replied to a recent probe, and has
  *    sent the packet after that reply;
  *  - each packet is accepted once;
- *  - a time-sensitive packet is accepted only if it is the newest and was not delayed. JOINs are
- *    ordered separately from the other types; a probe reply supersedes both groups.
+ *  - a time-sensitive packet is accepted only if it is the newest and was not delayed. A JOIN is
+ *    compared with other JOINs, and the remaining types with each other. A probe reply supersedes
+ *    all earlier time-sensitive packets.
  *
  * The caller keeps one zero-initialized struct cman_replay per node, provides the locking, and
  * passes in only authenticated packets.
@@ -34,7 +35,7 @@ struct cman_sender {
 
 #define CMAN_SENDERS 2
 
-/* A node's two replay windows: one for the incarnation in the view, one for a new incarnation. */
+/* Each node has two replay windows: for its incarnation in the view, and for a new incarnation. */
 struct cman_replay {
 	struct cman_sender senders[CMAN_SENDERS];
 	u32 next;		/* index of the entry in @senders to reuse next */

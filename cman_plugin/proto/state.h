@@ -84,7 +84,7 @@ struct cman_detect {
 	cman_set dead;		/* members that most other members cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
 	u64 starved_ms;		/* when the local heartbeat timer last ran late */
-	/* when quorum was last regained, or a member in @missed last returned */
+	/* when quorum was last regained or, if later, when a member in @missed last returned */
 	u64 regained_ms;
 	u64 outage_start_ms;	/* start of the latest loss of quorum */
 	u32 grace_ms;		/* length of the grace period, which starts at @regained_ms */
@@ -124,7 +124,7 @@ struct cman_joiner {
 
 struct cman_admit {
 	struct cman_joiner joiners[CMAN_NODES_MAX];
-	/* the sender of the JOIN being processed, if another coordinator may have admitted it */
+	/* the sender of the current JOIN if another coordinator may have admitted it, else empty */
 	cman_set unbound;
 };
 

@@ -353,7 +353,7 @@ static const char * const log_lines[] = {
 	[CMAN_LOG_FORCE_INCOMPLETE] =
 		"ignoring forced nodelist version $a because it lacks a change that the local nodelist has; see \"Disaster recovery\" in the manual",
 	[CMAN_LOG_OUTDATED] =
-		"leaving the cluster: quorum is lost, and the restarted nodes needed to regain it have a newer nodelist",
+		"leaving the cluster: quorum is lost, and the restarted nodes needed to regain it have a newer or conflicting nodelist",
 	[CMAN_LOG_LINK_UP] = "link $a from $n is up again",
 	[CMAN_LOG_LINK_UNSTABLE] =
 		"link $a from $n is losing packets; check its cables and switches",

@@ -124,7 +124,7 @@ enum cman_event_type {
  * @type: selects the member of the union
  * @busy: the caller's queue of ordered actions is full
  * @more_events: another event is pending, so defer new proposals. The caller must follow up with an
- *               event that has this flag clear; a CMAN_EV_LOST with no nodes will do.
+ *               event that has this flag clear, for example a CMAN_EV_LOST with no nodes.
  * @link_unstable: the transport suspects that this node is isolated, or peers are just
  *                 reconnecting; do not remove or fence any node
  * @now_ms: monotonic time
@@ -209,10 +209,10 @@ enum cman_form_wait {
 	CMAN_FORM_PARTITIONED,	/* all nodes are present, but some cannot reach each other */
 	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
 	CMAN_FORM_NO_REPLY,	/* a cluster exists but does not reply */
-	CMAN_FORM_UNKNOWN_NODE,	/* an unknown node was seen (safety.rst, P9) */
+	CMAN_FORM_UNKNOWN_NODE,	/* a node has another nodelist (safety.rst, P9) */
 	CMAN_FORM_TIE,		/* interrupted changes left conflicting joint nodelists */
 	CMAN_FORM_REMOVED,	/* this node was removed from the nodelist (safety.rst, T3) */
-	CMAN_FORM_OUTDATED,	/* outdated nodes could run a second cluster (safety.rst, T5) */
+	CMAN_FORM_OUTDATED,	/* missing nodes may run a second cluster (safety.rst, T5) */
 };
 
 struct cman_wait_status {

@@ -16,10 +16,10 @@ static u32 departure_reason(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the joiners that have sent a JOIN since the core permitted them to join. A joiner may have
- * been waiting for a fence of its own node, and the new JOIN shows that this fence did not power
- * the joiner off. If a delayed JOIN gets a powered-off node admitted, that node is removed like any
- * failed member.
+ * Return the joiners that have sent a JOIN since the core permitted them to join. The permission
+ * may have followed a fence of the joiner's node, and the later JOIN shows that the fence did not
+ * power the joiner off. If a delayed JOIN gets a powered-off node admitted, that node is removed
+ * like any failed member.
  */
 static cman_set admitted_joiners(const struct cman_sm *sm)
 {

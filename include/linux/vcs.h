@@ -165,7 +165,7 @@ struct vcs_change {
  *        last start(), that start is aborted.
  * @start: Required. All members have stopped, and the failed ones are fenced. Recover from @change,
  *         then call vcs_listener_done(), from this callback or later.
- * @finish: Optional. All members have completed the recovery of the last start().
+ * @finish: Optional. All members have completed the recovery that the last start() announced.
  * @message: Optional. Member @nodeid, possibly the local node, sent @data with vcs_listener_send().
  *           All members receive the same messages in the same order. @data is valid until the
  *           callback returns.
@@ -177,9 +177,9 @@ struct vcs_change {
  *         If @error is -ECONNABORTED, this node is out of the cluster and the other members recover
  *         without it: write nothing more, and discard cached state. After a withdrawal, the other
  *         members have recovered this listener's state; @error is then 0, or the error that was
- *         passed to vcs_listener_done(). In all other cases, the listener was rejected and has
- *         never started. The cluster log then has the reason, and @error is suitable for returning
- *         to user space.
+ *         passed to vcs_listener_done(). Otherwise, the core rejected the listener, which has never
+ *         started. The cluster log then has the reason, and @error is suitable for returning to
+ *         user space.
  *
  * An observer has only @cluster_changed and @ended. Its @ended is called with -ECONNABORTED
  * whenever this node leaves the cluster.
@@ -214,9 +214,9 @@ struct vcs_listener_ops {
  *                    is sufficient; must match on all members. By default, power fencing is
  *                    required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
- *              writeback from their caches. With this flag, the listener is rejected if the cluster
- *              was joined with on_eviction=stop, by a process that may not reboot the host, or
- *              through a module parameter.
+ *              writeback from their caches. With this flag, the listener is rejected if the join
+ *              used on_eviction=stop, was requested by a process that may not reboot the host, or
+ *              came from a module parameter.
  * @owner: the module that contains @ops
  * @ops: callbacks
  * @state: private to the core; must be NULL before the first registration
@@ -318,10 +318,10 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * Messages from one member with the same @id are delivered in the order they were sent.
  *
  * With VCS_NO_RECOVERY, the message is delivered outside of a recovery, and between the same two
- * recoveries on all members. The message can be lost only if the sender departs; local delivery
- * does not prove that the other members have received it. With a recovery ID, the message is
- * delivered during recovery @id, after start() and before finish(); if that recovery is aborted,
- * the message may reach only some members.
+ * recoveries on all members. The message can be lost only if the sender departs. It can then be
+ * lost even though the sender has already received it. With a recovery ID, the message is delivered
+ * during recovery @id, after start() and before finish(); if that recovery is aborted, the message
+ * may reach only some members.
  *
  * No message from a member is delivered after the start() that reports that member's departure.
  *
@@ -368,8 +368,9 @@ void vcs_listener_withdraw(struct vcs_listener *listener);
  * @cause: up to VCS_NAME_MAX characters from ``[A-Za-z0-9._:-]``, such as "journal:2"; NULL or ""
  *         clears it
  *
- * "vcsctl status" and "vcsctl listener list" show @cause, unless the group itself is waiting, for
- * example for a fence. Call this function for any wait that can last more than a few seconds.
+ * "vcsctl status" and "vcsctl listener list" show @cause. While the core blocks the listener, for
+ * example for a fence, they show the core's reason instead. Call this function for any wait that
+ * can last more than a few seconds.
  *
  * Context: Process context. May sleep. Allowed in a callback.
  */
@@ -384,8 +385,8 @@ void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cau
  *
  * Returns immediately. Once the target is fenced, each of its groups gets a start() that reports it
  * as failed. A request may be repeated; if the target was only storage-fenced, a repeated request
- * also powers it off. A node that leaves cleanly before the request reaches the other members is
- * not fenced. If the target is the local node, it is evicted, and the other members fence it.
+ * asks for a power fence. A node that leaves cleanly before the request reaches the other members
+ * is not fenced. If the target is the local node, it is evicted, and the other members fence it.
  *
  * Context: Process context. May sleep. Allowed in a callback.
  * Return:

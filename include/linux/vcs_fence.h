@@ -51,8 +51,8 @@ struct vcs_fence_request {
  * @disks_are_agreed: @disks comes from the nodelist, and so is the same on all nodes. If false,
  *            @disks comes from the join option disks=, which is configured by hand on each node.
  * @detection_ms: how long the provider takes to detect a node failure, or 0 if that is unknown.
- *                After a node fails, vcs_fence_renew_lease() may be unable to renew the lease for
- *                this long.
+ *                After another node fails, vcs_fence_renew_lease() may be unable to renew the lease
+ *                for this long.
  * @may_reboot: the cluster was joined with permission to reboot this node on eviction
  * @data: private to the method
  *
@@ -103,9 +103,9 @@ enum vcs_unfence_end {
  * @unfence_end: Required with @unfence. Called once per @unfence call, when no fence attempt is in
  *               progress. Must return within two seconds. Runs on a WQ_MEM_RECLAIM workqueue with
  *               no core lock held.
- * @resolves_race: if two nodes fence each other with this method, at most one succeeds, and the
- *                 loser can no longer fence the winner with this method. In a two-node cluster, the
- *                 winner therefore need not wait until the loser is powered off.
+ * @resolves_race: Set if, when two nodes fence each other with this method, at most one succeeds,
+ *                 and the loser can no longer fence the winner with this method. In a two-node
+ *                 cluster, the winner therefore need not wait until the loser is powered off.
  * @handles_delay: the method applies the request's delay_ms; otherwise the core delays @begin
  * @registration: private to the core
  *
@@ -187,8 +187,8 @@ void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state stat
  *
  * While the cluster is quorate, each call sends an agreed message, whose delivery is the
  * confirmation. This function does not wait for the delivery, so call it repeatedly until the
- * returned time is recent enough. A confirmation also renews this node's lease; see
- * vcs_fence_renew_lease().
+ * returned time is later than the action that needs confirming. A confirmation also renews this
+ * node's lease; see vcs_fence_renew_lease().
  *
  * Context: Process context. May sleep.
  * Return: The time at which the last confirmed message was sent (CLOCK_BOOTTIME, in ms), or 0 if

@@ -23,8 +23,8 @@ struct vcs_cluster;
  *                     assume that any other incarnation has ended: a kernel that was restored from
  *                     a memory snapshot does not know the incarnations that ran after the snapshot.
  * @machine_id: identifies the host; all zeroes if unknown
- * @drained: nonzero if the node's earlier member incarnations on this host have no stateful
- *           listeners left, and therefore cannot do I/O
+ * @drained: nonzero if the node's earlier member incarnations on this host have stopped all I/O,
+ *           that is, they have no stateful listeners left
  * @reserved: must be zero
  */
 struct vcs_join_info {

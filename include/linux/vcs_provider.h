@@ -125,9 +125,9 @@ enum vcs_leave_how {
  *        contains the local node, or failure with vcs_join_failed(). Return 0, -EINVAL (bad option;
  *        describe it with vcs_join_failed() first), -ENOMEM, -EADDRINUSE or a socket error; a
  *        positive value is treated as -EPROTO. Upcalls are allowed before this op returns, but not
- *        after it has failed. If this op returns an error, the cluster ends. If a view was already
- *        published and stateful listeners are registered, this node is also evicted. No core lock
- *        is held.
+ *        after it has returned an error. If this op returns an error, the cluster ends. If a view
+ *        was already published and stateful listeners are registered, this node is also evicted. No
+ *        core lock is held.
  * @leave: Required. Wait for running upcalls to return, and free what @join allocated; no upcall
  *         may follow. Must return within two seconds. If a clean leave is not acknowledged by then,
  *         call vcs_report_unacked_leave(). Called exactly once per successful @join, with no core
@@ -143,8 +143,8 @@ enum vcs_leave_how {
  * @confirm_off: Optional. The administrator confirms that @nodeid is powered off and will stay off
  *               until the cluster has formed. The cluster may then form without the node, and list
  *               it as departed with VCS_LEAVE_POWERED_OFF. Discard the confirmation if the node
- *               appears. Return 0, -EINVAL (the local node), -ENOENT (unknown node) or -EADDRINUSE
- *               (the node is reachable). Called only between @join and the first view.
+ *               appears. Return 0, -EINVAL (@nodeid is the local node), -ENOENT (unknown node) or
+ *               -EADDRINUSE (the node is reachable). Called only between @join and the first view.
  * @show: Optional. Print "key: value" lines for the debugfs file vcs/CLUSTER@NAMESPACE. Called
  *        after a successful @join and before @leave, possibly concurrently, with no core lock held.
  *        May sleep, but only briefly, because @leave has to wait for this op.
@@ -214,7 +214,7 @@ void vcs_unregister_provider(struct vcs_provider *provider);
 /**
  * vcs_set_local_node() - set the node ID with which this node will join
  * @cluster: the cluster being joined
- * @nodeid: node ID; 0 if the ID is not known yet, provided that this host runs only one node
+ * @nodeid: node ID; may be 0 (not known yet) if this host runs only one node
  *
  * Call this from join() before contacting any other node. After this call, no earlier incarnation
  * of the node on the running kernel has a stateful listener, or can register one. This guarantee
@@ -384,8 +384,8 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
  *
  * A successful fence does not apply to an incarnation that starts after this call. To admit a new
  * incarnation, send that incarnation a challenge (a fresh nonce) after the fence has succeeded. If
- * the incarnation replies and was not seen before, all earlier incarnations of that node have
- * ended. The provider may then set VCS_MEMBER_PREV_FENCED.
+ * an incarnation that was not seen before replies, it is running after the fence, and all earlier
+ * incarnations of its node have ended. The provider may then set VCS_MEMBER_PREV_FENCED.
  *
  * Context: Process context. May sleep. In the fenced op, call this only after dropping the locks
  * that the op takes.

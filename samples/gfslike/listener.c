@@ -189,8 +189,8 @@ static bool minigfs_is_disk_error(int err)
 }
 
 /*
- * Mark the work item idle, and set the next phase according to @err, the result of the work.
- * Returns true if stop() was called meanwhile; the caller must then call vcs_listener_stopped().
+ * Clear fs->busy, and set the next phase according to @err, the result of the work. Returns true if
+ * stop() was called meanwhile; the caller must then call vcs_listener_stopped().
  */
 static bool minigfs_work_end(struct minigfs *fs, enum minigfs_phase old_phase,
 			     bool closing, int err)

@@ -4,9 +4,9 @@
  * member of the group holds the address. When that member leaves or is fenced, the next oldest
  * takes over.
  *
- * Killing this program leaves the address configured. The node therefore leaves the cluster and is
- * fenced unless a new instance joins the group within 10 s; use a service manager to restart the
- * program.
+ * If this program is killed, the address stays configured. To keep two nodes from holding the
+ * address, the node then leaves the cluster and is fenced, unless a new instance joins the group
+ * within 10 s; use a service manager to restart the program.
  */
 #include <err.h>
 #include <errno.h>

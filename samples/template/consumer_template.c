@@ -93,7 +93,7 @@ module_init(template_init);
 
 static void __exit template_exit(void)
 {
-	/* End all I/O first, because the other members do not recover after a clean leave. */
+	/* End all I/O first, because after a clean leave no member recovers this node's state. */
 	vcs_unregister_listener(&template_listener);
 }
 module_exit(template_exit);

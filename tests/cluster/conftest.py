@@ -24,7 +24,7 @@ PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
 # No module needs patching: the DLM that is built for vcs_dlm already includes all patches.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
 
-# The only variant in real time that also runs the tests that are not portable.
+# The only real-time variant in which tests with portable=False also run.
 UML_SMP = 'uml-smp-patched-dlm'
 
 # Other kernels and machines that a test can be repeated on.
@@ -116,7 +116,7 @@ def apply_variant(needs, variant, any_dlm, any_manager):
         return None
     if variant.startswith(('debug', 'realtime', 'uml')) and needs.mode == 'qemu':
         return None
-    # A test that asks for sid needs a feature of the newest kernel, so never give it an older one.
+    # A test with kernel="sid" needs a feature of the newest kernel, so never use an older kernel.
     if needs.kernel == 'sid' and changes.get('kernel') == 'x86-debug' and needs.dlm:
         changes['kernel'] = 'sid-debug'
     elif needs.kernel == 'sid' and changes.get('kernel', 'sid') != 'sid':

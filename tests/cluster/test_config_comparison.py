@@ -67,8 +67,7 @@ def test_check_on_any_node_reports_a_config_file_edited_after_the_join(lab):
                         'than the copy on node2, node3; copy it from node2 to node1')
     configuration.install(first, files)
 
-    # Node 2 must still reply to node 1's check, although its lab.conf has a wrong address for node
-    # 1.
+    # Give node 2's lab.conf a wrong address for node 1. Node 2 must still reply to node 1's check.
     second.run(f"sed -i 's/{first.address}$/10.77.0.9/' {CONF}")
     second.put(KEY, 'a1' * 32, 0o600)
     assert_check_prints([first], f'FAIL  node2     {CONF} has different [node] sections',

@@ -168,8 +168,8 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     nodes.wait_status(1, "has this cluster's key but a different nodelist")
     assert not nodes.members(1, 'alpha')
 
-    # If node 1 has not reached the others since it began to join, it forms its own cluster. When
-    # the two clusters come into contact, the smaller one shuts down.
+    # If node 1 has had no contact with the others since it began to join, it forms its own cluster.
+    # When the two clusters come into contact, the smaller one shuts down.
     leave(1)
     join(1, [1])
     nodes.wait_members('alpha', [1])

@@ -530,7 +530,7 @@ def test_guest_survives_maintenance_and_restarts_after_a_host_failure(lab):
     enter(host, 'apt-get install --reinstall vcs-guestd', timeout=NESTED_QEMU_TIMEOUT)
     assert wait_until_guest_runs(lab, observer=2, boots=1) is host
 
-    # Drain the host before its first reboot, but not before the second.
+    # Reboot the guest's current host twice. Run the drain command only before the first reboot.
     (drain,), = guide('admin/guests.rst', 'Draining a host')
     enter(host, drain, timeout=NESTED_QEMU_TIMEOUT)
     for _ in range(2):

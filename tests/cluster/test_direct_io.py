@@ -72,7 +72,7 @@ def test_unpatched_node_cannot_mount_while_direct_io_is_in_use(lab):
 
 
 def stall_mount_in_disk_check(filesystem):
-    """Start a mount on node 3, and stop its daemon while node 1 writes the disk marker."""
+    """Start a mount on node 3, and SIGSTOP its vcs-dlmd while node 1 writes the disk marker."""
     lab, cluster = filesystem.lab, filesystem.cluster
     lab.disk.hold(1, DISK_MARKER_OFFSET, 4096)
     mount = filesystem.start_mount(3)

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
 LOSS = 0.25
 REPORT_SECONDS = 5
-# The default callback_timeout, and the longest allowed stall, which adds the fence and recovery.
+# The default callback_timeout, and the longest allowed stall: that timeout plus fence and recovery.
 CALLBACK_TIMEOUT, STALL_SECONDS = 30, 35
 
 
@@ -83,7 +83,7 @@ def test_member_without_a_mount_helps_identify_the_node_with_packet_loss(lab):
 @pytest.mark.release
 @pytest.mark.lab(hosts=2)
 def test_packet_loss_in_a_two_node_cluster_evicts_the_higher_node_id(lab):
-    """Two nodes cannot tell whose link is lossy, so node 2 is evicted for node 1's link."""
+    """Node 1's link is lossy. Two nodes cannot tell whose link is faulty, so node 2 is evicted."""
     check_packet_loss_causes_eviction(gfs2.Gfs2(Cluster(lab, two_node=True)).start(), 1, [1, 2],
                                       expected=2)
 

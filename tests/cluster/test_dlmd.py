@@ -11,8 +11,7 @@ from stack.cluster import Cluster
 pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 UNIT = 'vcs-dlmd@lab'
-# In seconds. This exceeds twice the unit's TimeoutStopSec, after which systemd would abandon a
-# stop.
+# In seconds. Longer than twice TimeoutStopSec, the time after which systemd would abandon a stop.
 UNMOUNT_DELAY = 9
 
 
@@ -54,7 +53,7 @@ def test_reload_does_not_disturb_writes_mounts_or_recovery(lab):
 def test_node_reboots_if_the_daemon_is_killed(lab):
     """The node must reboot, because its lock state was lost with the killed vcs-dlmd."""
     cluster, host = Cluster(lab), lab.hosts[3]
-    # The daemon keeps nothing in /run, which may be full or get emptied. Corosync does need /run.
+    # Fill /run, to show that vcs-dlmd stores nothing there. Only with cman: corosync needs /run.
     if lab.provider.PROVIDER == 'cman':
         host.run('mount -t tmpfs -o size=64k tmpfs /run && ! dd if=/dev/zero of=/run/full')
     filesystem = gfs2.Gfs2(cluster).start()

@@ -62,7 +62,7 @@ def start_fence_daemon(node):
 
 def assert_node_refuses_distrusted_device(lab, nodeid, since):
     answer = lab.wait_for('node 3: (success|failed): (.*)', nodeid, 'fenced', since)
-    assert DISTRUSTED in answer.match[2], 'a device that was off was accepted as proof'
+    assert DISTRUSTED in answer.match[2], 'a distrusted device was used for the fence'
 
 
 def assert_fence_is_refused(cluster):

@@ -301,8 +301,7 @@ def test_node_is_fenced_despite_an_earlier_confirmation(lab):
 def test_lost_majority_requires_fencing_every_incarnation(lab):
     """Of five nodes, 1 and 2 survive and 3 reboots.
 
-    Node 4 keeps coming back behind a partition. Node 5 is stalled, and cannot
-    be fenced at first.
+    Node 4 is partitioned, and keeps rebooting. Node 5 is stalled, and cannot be fenced at first.
     """
     rebooted, isolated, stalled = 3, 4, 5
     # With wait_for_all, corosync would wait for all nodes after a restart.

@@ -34,7 +34,7 @@ def test_mount_of_a_disk_copy_is_refused(lab):
     cluster, host = Cluster(lab), lab.hosts[3]
     original = gfs2.Gfs2(cluster).start(1, 2)
     original.write_on_all([1, 2])
-    # The members stay idle from here on, so the copy does not differ from the original.
+    # The members write nothing from here on, so the copy does not differ from the original.
     lab.run_on_all('sync', [1, 2])
     copy = copy_disk(original, 3)
     writes = f'awk "{{print \\$5}}" /sys/block/{COPY.removeprefix("/dev/")}/stat'

@@ -178,7 +178,7 @@ def test_mount_that_waits_for_the_disk_check_fails_after_an_eviction(lab):
 
 
 def test_second_filesystem_is_replayed_once_the_failed_nodes_dlm_address_is_removed(lab):
-    """vcs-dlmd can replay neither filesystem, so the second waits until the first is replayed."""
+    """vcs-dlmd can open neither disk. The second filesystem recovers once the first is replayed."""
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
     other.mount(1, 2, 3)

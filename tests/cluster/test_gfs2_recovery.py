@@ -114,7 +114,7 @@ def test_node_failure_during_dlm_recovery_evicts_no_other_node(lab):
 
 @pytest.mark.slow
 def test_mount_completes_when_another_node_fails(lab):
-    """Node 1 fails twice. First node 2 can replay its journal; then only the mounting node can."""
+    """Node 1 fails while node 3 mounts: first with GFS2 mounted on node 2, then without."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     for others in [2], []:
@@ -259,7 +259,7 @@ def test_survivors_recover_a_journal_that_was_added_after_they_mounted(lab):
         filesystem.verify_synced_writes(survivors[0])
         filesystem.rejoin(3, mount=False)
 
-    # Node 1 mounts again after node 2 has unmounted, so node 1 never sees more members than
+    # Remount node 1 after node 2 has unmounted, so that node 1 never sees more members than
     # journals.
     filesystem.start_mount(3, 'spectator').result(120)
     filesystem.unmount(2, 1)

@@ -175,6 +175,7 @@ def test_journal_of_a_withdrawn_node_is_replayed(lab):
     filesystem.create_file_only_in_journal(2)
     since = lab.cursor()
     start_withdrawal(lab.hosts[2]).result(120)
-    # Linux 7.2 crashes if another node requests a shared lock earlier; see kernel-bugs.rst.
+    # Wait for the withdrawal to finish: Linux 7.2 crashes if another node requests a shared lock
+    # before that; see kernel-bugs.rst.
     filesystem.cluster[2].wait_kernel('[Ff]ile system withdrawn', since)
     assert filesystem.verify_synced_writes(1) == 1

@@ -13,7 +13,7 @@ from stack.gfs2 import MOUNT_POINT
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 
-# A DLM connection that is blocked for at most this long must not get a node fenced.
+# A DLM connection that is blocked for at most this long must not cause a fence.
 SHORT_BLOCK_SECONDS = 5
 FULL_RUN_PROBABILITY = 0.25
 FILL_RUN = '''

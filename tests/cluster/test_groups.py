@@ -252,7 +252,8 @@ def test_member_that_blocks_a_recovery_is_fenced(lab):
     wait_until_listener_blocked(cluster[1], 'stop:3')
     cluster.wait_fenced(3, since)
     members[1].wait_recovery('members 1 .* left 2 failed 3', since)
-    cluster[1].wait_kernel('fence requested by node 1: blocking the recovery of g', since)
+    cluster[1].wait_kernel(
+        'fence requested by node 1: the target is blocking the recovery of group g', since)
     members[1].command('leave')
     cluster.wait_commits(1, 2)
     cluster.finish(1, 2)

@@ -98,7 +98,7 @@ def guest_destroyed_after_a_failover_stays_stopped(lab, hosts):
 
 
 def guest_destroyed_while_starting_stays_stopped(lab, hosts):
-    """Stop and continue QEMU repeatedly, to destroy the guest while libvirt is configuring it."""
+    """Slow QEMU down with SIGSTOP, and destroy the guest while libvirt is still configuring it."""
     hosts.add(1, 'early')
     hosts.wait_state('early', 'running')
     hosts.run(1, 'killall libvirtd; while pidof libvirtd >/dev/null; do usleep 10000; done')

@@ -140,7 +140,7 @@ def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
 @pytest.mark.release
 @pytest.mark.lab(disk_size=64)
 def test_copy_of_the_disk_is_refused(lab):
-    """The members are idle, so the copy does not differ from the original (safety.rst, D4)."""
+    """The copy is refused even though it is identical to the original disk (safety.rst, D4)."""
     cluster, message = Cluster(lab), 'loop0 is not the disk that the other nodes have mounted'
     original = gfs2.Gfs2(cluster).start(1, 2)
     copy = gfs2.Gfs2(cluster, device='/dev/loop0')
@@ -224,15 +224,15 @@ def test_journal_of_a_withdrawn_member_is_recovered(lab):
     filesystem.create_file_only_in_journal(3)
     since = lab.cursor()
     lab.hosts[3].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
-    # Wait for the replay that vcs_dlm requests. GFS2 also requests a replay, but the withdrawn
-    # node's locks do not stay blocked during GFS2's replay.
+    # Wait for the replay that vcs_dlm requests. GFS2 requests a replay of its own, but that one
+    # does not keep the withdrawn node's locks blocked.
     filesystem.cluster[1].wait_kernel(r'recover generation \d+ jid 1', since)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
 
 
 def test_journal_is_replayed_only_after_a_power_fence(lab):
-    """A storage fence is not sufficient (kernel-dlm.rst, K3)."""
+    """vcs_dlm does not recover a node that is only storage-fenced (kernel-dlm.rst, K3)."""
     def configure_fencing(extra=''):
         for nodeid in 1, 2:
             lab.hosts[nodeid].put('/etc/vcs/fence.conf', FENCE_CONF.format(

@@ -209,9 +209,9 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     lab.sleep(1)
     lab.power.set_mode('normal')
 
-    # Keep the writer at the last recovery barrier until the holder's unlock requests reach the
-    # writer. Node 1 polls the members in order. Block its connection to the converter first, so
-    # that node 1 pauses after it has polled the writer.
+    # Keep the writer at the last recovery barrier until it has received the holder's unlock
+    # requests. Node 1 coordinates the barrier and polls the members in order. Block its connection
+    # to the converter first, so that node 1 pauses after it has polled the writer.
     lab.wait_for(r'dlm_recover_rsbs \d+ done', writer.nodeid, 'kernel', since)
     lab.network.block_port(gfs2.DLM_PORT, (1, converter.nodeid))
     lab.sleep(0.5)
@@ -365,8 +365,8 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
 def make_control_lock_value_stale(cluster, journals=4, mkfs_options=''):
     """Fail node 4, wait until node 1 is between two replay attempts, and return the filesystem.
 
-    Node 2 is the master of the control lock. Node 3 has the only copy of the lock's value that the
-    DLM would restore, and that copy does not list the journal of node 4.
+    Node 2 is the master of the control lock. If node 2 fails, the DLM restores the lock's value
+    from node 3, whose stale copy does not list the journal of node 4.
     """
     # The filesystem's name determines the node on which vcs-dlmd starts the replay without a delay.
     # With the name "fs", that node is not node 3.
@@ -603,7 +603,7 @@ def reserve_disk(host, key):
              f'--prout-type={WRITE_EXCLUSIVE_REGISTRANTS_ONLY} {PATH_OF_KEY[key]}')
 
 
-def write_command(key):
+def dd_command_for_key(key):
     return f'exec dd if=/dev/zero of={PATH_OF_KEY[key]} bs=4096 count=1 oflag=direct'
 
 
@@ -611,7 +611,7 @@ def start_delayed_write(storage, key):
     """Start a write that the target's backing disk delays, and return its job."""
     lab, target = storage.lab, storage.target.nodeid
     lab.disk.hold(target)
-    job = lab.hosts[1].start(write_command(key))
+    job = lab.hosts[1].start(dd_command_for_key(key))
     lab.poll(lambda: lab.disk.held_writes(target), what='the write to reach the disk')
     return job
 
@@ -720,13 +720,13 @@ def test_lio_lets_a_new_session_write_after_preempting_its_earlier_sessions_key(
     host.run(f'exec sg_persist --out --register --param-sark={new_key} {path}')
     host.run(f'exec preempt {path} {new_key} {VICTIM_KEY}')
     assert storage.keys() == [FENCER_KEY, new_key]
-    host.run(write_command(VICTIM_KEY))
+    host.run(dd_command_for_key(VICTIM_KEY))
 
 
 @with_patched_lio
 @pytest.mark.lab(disk_size=2 * san.DISK_MIB)
 def test_lio_moves_the_reservation_to_another_port_when_its_holder_is_unmapped(lab):
-    """The holder's port has a second registration, which LIO would pick as the next holder."""
+    """The unmapped port has a second registration, which must not become the next holder."""
     storage, host = san.San(lab), lab.hosts[1]
     storage.connect()
 

@@ -31,7 +31,7 @@ def test_ten_filesystems_recover_within_the_time_limit(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**filesystems.needs(5), patched=('dlm',), **CMAN_ONLY)
 def test_journal_replays_are_spread_over_the_survivors(lab):
-    """Node 1 is the preferred replayer of filesystems 4 and 5, but has 5 mounted read-only."""
+    """Node 1 is the preferred replayer of filesystems 4 and 5, but mounts number 5 read-only."""
     mounts = Filesystems(Cluster(lab), 5).mkfs()
     mounts.join()
     mounts.mount()
@@ -43,7 +43,8 @@ def test_journal_replays_are_spread_over_the_survivors(lab):
     mounts.start_writers(2, lines=1)
     searches = lab.events.find(r'fsid=\w+:fs(\d)\.\d+: jid=\d+: Looking at journal',
                                source='kernel', since=since)
-    # The preferred replayer starts only milliseconds earlier, so it can lose in real time.
+    # Check this only in virtual time: the preferred replayer has a head start of milliseconds, so
+    # in real time another node may win.
     if lab.mode == 'virtual':
         assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
                 [(1, 2), (2, 2), (3, 2), (4, 1), (5, 2)])

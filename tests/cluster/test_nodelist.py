@@ -392,8 +392,7 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
     def start_from_backup():
         for nodeid in 2, 3:
             nodes.restore_backup(nodeid)
-        # Delete alpha.bootstrapped: all nodes share that file, and it has the new address of node
-        # 1.
+        # Delete alpha.bootstrapped, which all nodes share and which has node 1's new address.
         nodes.host.run('rm -f /var/lib/vcs/alpha.bootstrapped')
         nodes.start(2, 3)
         for nodeid in 2, 3:

@@ -148,7 +148,7 @@ def test_shortened_nodelist_cannot_form_a_cluster_while_omitted_nodes_are_runnin
 
 
 def isolate_former_member(lab):
-    """Mount GFS2 on three nodes, make node 1 leave, and partition node 1 from the idle others."""
+    """Mount GFS2 on three nodes, make node 1 leave, and partition node 1 from nodes 2 and 3."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.finish(1)
@@ -279,7 +279,7 @@ def test_confirm_is_refused_while_the_node_is_on_the_network(lab):
 
 @pytest.mark.lab(**gfs2.NEEDS, hosts=2, providers=['cman', 'userbridge'], portable=False)
 def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
-    """Only disk heartbeats show that node 2 is running: it is idle, cut off and unfenceable."""
+    """Node 2 is cut off, unfenceable and writes no file. Only disk heartbeats show it is up."""
     cluster = Cluster(lab, two_node=True)
     filesystem = gfs2.Gfs2(cluster).start(journals=2)
     first, confirm = cluster[1], 'fence confirm lab 2 --yes'

@@ -249,7 +249,8 @@ def test_node_add_reports_a_missing_link(lab):
 def test_address_of_a_removed_link_does_not_replace_link_0(lab):
     """Late packets arrive on a removed link.
 
-    Link 0 is down, so its packets cannot correct a wrongly stored address.
+    Link 0 is kept down, because its packets would correct a wrongly stored address and hide the
+    bug.
     """
     cluster = configuration.start_cluster(lab)
     lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth1')
@@ -339,7 +340,8 @@ def test_confirm_is_refused_while_the_node_sends_on_link_1(lab):
 @pytest.mark.lab(dlm=False)
 def test_conflicting_concurrent_cluster_set_commands_both_finish(lab):
     cluster = configuration.start_cluster(lab)
-    # The commands undo each other only if their polls interleave, so vary the second one's start.
+    # Vary the start of the second command, because the commands can undo each other's change only
+    # if their polls interleave.
     for attempt, delay in enumerate((0, 0.02, 0.05, 0.08, 0.12, 0.15, 0.25)):
         start_time, commands = lab.now(), []
         for nodeid in 1, 2:

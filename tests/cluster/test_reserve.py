@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Fencing with persistent reservations, and the lease that follows the fence.
 
-R1 to R7 are the rules in Documentation/internals/reserve.rst. Times are in seconds.
+Times are in seconds.
 """
 
 import re
@@ -42,7 +42,7 @@ def fence_node_with_delayed_write(lab, cluster, seconds):
 
 @one_disk
 def test_fence_waits_for_a_write_in_the_target(lab):
-    """R2: the fence completes only after the target has finished the victim's accepted writes."""
+    """A fence waits for the victim's writes that the target has accepted (reserve.rst, R2)."""
     cluster = ReserveCluster(lab).start()
     # Log in again, as after SAN maintenance, so that the target sees new sessions.
     for path in PATHS:
@@ -57,7 +57,7 @@ def test_fence_waits_for_a_write_in_the_target(lab):
 
 @pytest.mark.release
 def test_preemption_without_a_reply_does_not_complete_the_fence(lab):
-    """R2: the survivor loses its paths while its preemption waits for a write."""
+    """The survivor loses its paths while its preemption waits for a write (reserve.rst, R2)."""
     cluster = ReserveCluster(lab).start()
     since = lab.cursor()
 
@@ -79,7 +79,7 @@ def test_preemption_without_a_reply_does_not_complete_the_fence(lab):
 
 @pytest.mark.lab(hosts=3)
 def test_exactly_one_of_two_nodes_survives_a_partition(lab):
-    """R4: if two nodes fence each other, at most one succeeds."""
+    """If two nodes fence each other, at most one succeeds (reserve.rst, R4)."""
     cluster = ReserveCluster(lab).start(options='two_node = 1')
     cluster.write()
     # In the second round, the node with the shorter fence delay has lost its disks, but can still
@@ -102,7 +102,7 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
 def test_survivor_with_one_path_keeps_its_lease_during_a_slow_preempt(lab):
-    """R6: with two nodes, the survivor has no peer, so only the disk can renew its lease."""
+    """The survivor has no peer left, so only the disk can renew its lease (reserve.rst, R6)."""
     cluster = ReserveCluster(lab)
     cluster.connect(paths=PATHS[:1])
     cluster.configure(cluster.nodeids, 'two_node = 1')
@@ -149,7 +149,7 @@ def start_with_corosync(lab):
 @pytest.mark.release
 @pytest.mark.lab(providers=['userbridge'], dlm=False)
 def test_key_of_an_absent_node_does_not_block_a_join_with_corosync(lab):
-    """R7: without a nodelist, the key of the absent node 3 could be mistaken for a foreign key."""
+    """Without a nodelist, node 3's key could be mistaken for a foreign key (reserve.rst, R7)."""
     cluster = start_with_corosync(lab)
     # Node 3 is in no group, so it is not fenced.
     lab.hosts[3].kill()
@@ -227,7 +227,7 @@ def test_outage_of_cluster_network_or_san_reboots_no_node(lab):
 
 @one_disk
 def test_node_without_a_watchdog_is_never_declared_off(lab):
-    """R6: without a watchdog, a node can only be storage-fenced."""
+    """Without a watchdog, a node can only be storage-fenced (reserve.rst, R6)."""
     cluster = ReserveCluster(lab).start(watchdog=False)
     cluster.wait_unfence([3], '^degraded.*without a watchdog')
     cluster.write()
@@ -250,7 +250,10 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
 
 @pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
 def test_watchdog_is_not_fed_without_the_lease(lab):
-    """R6: the kernel would reboot before softdog fires, so check softdog's remaining time."""
+    """A node that cannot renew its lease stops feeding its watchdog (reserve.rst, R6).
+
+    The kernel reboots before softdog fires, so check softdog's remaining time instead.
+    """
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.up()
@@ -268,7 +271,7 @@ def test_watchdog_is_not_fed_without_the_lease(lab):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
 def test_watchdog_resets_the_node_unless_watchdogd_restarts_in_time(lab):
-    """R6: the watchdog resets the node unless vcs-watchdogd is restarted in time."""
+    """The watchdog resets the node unless vcs-watchdogd is restarted in time (reserve.rst, R6)."""
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
     cluster.up()
@@ -317,7 +320,10 @@ def test_longest_allowed_failure_timeout_does_not_expire_the_survivors_leases(la
 @pytest.mark.release
 @pytest.mark.lab(disk_size=DISK_MIB, any_dlm=False)  # FRAME_DELAY needs virtual time
 def test_lease_starts_when_the_probe_is_sent_not_when_it_completes(lab):
-    """R6: the target stalls for 4 s. Node 3 gets the late replies, but can send no new request."""
+    """A late reply renews the lease only from the time its probe was sent (reserve.rst, R6).
+
+    The target stalls for 4 s. Node 3 gets the late replies, but can send no new request.
+    """
     cluster = ReserveCluster(lab).start()
     for nodeid in 1, 2:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)
@@ -364,7 +370,7 @@ def test_fence_without_quorum_waits_for_the_lease_to_expire(lab):
 
 @pytest.mark.lab(hosts=6, disk_size=DISK_MIB)
 def test_victim_is_declared_off_although_the_fencing_node_fails(lab):
-    """R6: node 1 preempts node 3's key and then fails. Node 2 must still declare node 3 off."""
+    """Node 1 preempts node 3's key and fails. Node 2 must declare node 3 off (reserve.rst, R6)."""
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)

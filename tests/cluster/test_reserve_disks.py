@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The disk list of vcs_reserve: it is the same on all nodes, and changes online.
-
-R1 to R7 are the rules in Documentation/internals/reserve.rst.
-"""
+"""The disk list of vcs_reserve: it is the same on all nodes, and changes online."""
 
 import json
 
@@ -18,7 +15,7 @@ DISK_2 = '/dev/mapper/disk2'
 
 
 def start_vcs_services(cluster, *nodeids):
-    """Join with the command of vcs@.service, the only process that stores a new disk list."""
+    """Join as vcs@.service does, because only that service stores a changed disk list."""
     for node in cluster.cluster.select(nodeids):
         node.host.spawn('exec vcsctl cluster up --foreground lab', 'vcs')
 
@@ -40,7 +37,7 @@ def listed_disks(host):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
 def test_quorum_force_is_refused_with_reservation_fencing(lab):
-    """R6: a lease is safe only if any two majorities intersect."""
+    """Leases require any two quorums to overlap, which forcing would break (reserve.rst, R6)."""
     start_with_disks(lab, [1])
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill()
@@ -59,7 +56,7 @@ def test_failure_timeout_too_long_for_the_lease_is_refused(lab):
 
 
 def test_added_disk_can_be_mounted_and_is_included_in_fences(lab):
-    """R1, R3: a disk can be mounted only after it is added, and fences then include it."""
+    """Only an added disk can be mounted, and fences then include it (reserve.rst, R1 and R3)."""
     cluster, host = start_with_disks(lab, [1], filesystems=2), lab.hosts[1]
     cluster.start_dlmd()
     host.run(f'! mount -t gfs2 {DISK_2} /mnt')
@@ -77,7 +74,7 @@ def test_added_disk_can_be_mounted_and_is_included_in_fences(lab):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
 def test_node_is_not_unfenced_with_an_outdated_disk_list(lab):
-    """R3: a node that was offline during a change must register with the current disk list."""
+    """A node that missed a disk list change must register with the new list (reserve.rst, R3)."""
     cluster, host = start_with_disks(lab, [1]), lab.hosts[3]
     cluster.down(3)
     assert 'is offline' in lab.hosts[1].run(f'exec vcsctl disk add {DISK_2}', 40)
@@ -97,7 +94,7 @@ def test_node_is_not_unfenced_with_an_outdated_disk_list(lab):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
 def test_disk_list_change_is_rolled_back_if_a_member_cannot_apply_it(lab):
-    """R3: a change of the disk list is rolled back unless every member can apply it."""
+    """A disk list change is rolled back unless every member can apply it (reserve.rst, R3)."""
     cluster, host = start_with_disks(lab, [1, 2]), lab.hosts[1]
     first, second = ((cluster.san.wwid(disk), 'active') for disk in (1, 2))
     lab.hosts[2].run(f"dmsetup create volume --noudevsync --table '0 8 linear {DISK_2} 0'")
@@ -156,7 +153,7 @@ def test_mounted_disk_is_not_removed(lab):
 @pytest.mark.release
 @pytest.mark.lab(dlm=False)
 def test_node_with_a_shorter_disk_list_is_not_unfenced(lab):
-    """R3: a node does not register if the keys on the disk encode another number of disks."""
+    """A node does not register if other keys encode a different disk count (reserve.rst, R3)."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure([1, 2], 'wait_for_all = 0')

@@ -67,7 +67,7 @@ def has_passed_fence_test(lab, nodeid):
 
 @pytest.mark.slow
 def test_fence_test_fails_if_the_watchdog_takes_twice_its_timeout(lab):
-    """R6: the fence test fails if the watchdog takes twice its timeout to reset the node."""
+    """The fence test detects a watchdog that resets the node too late (reserve.rst, R6)."""
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
     join_cluster_and_set_up_ssh(cluster)
@@ -102,7 +102,7 @@ def test_fence_test_fails_if_the_node_itself_found_its_watchdog_too_slow(lab):
 
 @pytest.mark.release
 def test_node_with_a_dead_watchdog_reboots_and_rejoins_without_it(lab):
-    """R6: a watchdog that has failed a fence test is not used after the next join."""
+    """A watchdog that has failed a fence test is not used after the next join (reserve.rst, R6)."""
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
     simulate_slow_watchdog(cluster, 3, factor=100)

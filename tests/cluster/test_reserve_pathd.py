@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """vcs-pathd stalls or dies at a step of unfencing, and something else fails meanwhile.
 
-R1 to R7 are the rules in Documentation/internals/reserve.rst. Times are in seconds.
+Times are in seconds.
 """
 
 import signal
@@ -69,7 +69,7 @@ def isolate_and_fence(cluster, nodeid, *paths):
 
 @pytest.mark.release
 def test_unfencing_completes_after_pathd_is_killed_at_any_step(lab):
-    """R1: vcs-pathd is killed at each step for the second disk.
+    """vcs-pathd is killed at each step of unfencing the second disk (reserve.rst, R1).
 
     Afterwards, the node can still be fenced normally.
     """
@@ -96,7 +96,7 @@ def test_unfencing_completes_after_pathd_is_killed_at_any_step(lab):
 @one_disk
 @pytest.mark.parametrize('step', ['begin', 'register', 'reserve', 'end'])
 def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
-    """R5: the key is already on the disk, registered by an earlier vcs-pathd process."""
+    """An earlier vcs-pathd process has already registered the node's key (reserve.rst, R5)."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     join_and_stop_pathd_before(cluster, 3, 'end')
@@ -116,7 +116,7 @@ def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
 @pytest.mark.release
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
 def test_late_register_does_not_let_the_fenced_node_fence_the_survivor(lab):
-    """R4, R5: node 2 sends a delayed REGISTER after it has lost the fence race."""
+    """Node 2 sends a delayed REGISTER after it has lost the fence race (reserve.rst, R4 and R5)."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure(cluster.nodeids, 'two_node = 1')
@@ -144,7 +144,7 @@ def test_late_register_does_not_let_the_fenced_node_fence_the_survivor(lab):
 @pytest.mark.release
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
 def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab):
-    """R5: the link returns before the preempt of a joining node's key has completed.
+    """The link returns while a joining node's key is still being preempted (reserve.rst, R5).
 
     The view therefore does not change.
     """
@@ -192,7 +192,7 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
 @pytest.mark.release
 @one_disk
 def test_fence_does_not_complete_while_a_path_has_the_nodes_previous_key(lab):
-    """R3: node 3 rejoins, and has replaced its earlier key on only one of two paths."""
+    """Node 3 rejoins, and replaces its earlier key on only one of two paths (reserve.rst, R3)."""
     cluster = ReserveCluster(lab).start()
     cluster.write(1, 2)
     cluster.scribble(3)
@@ -215,7 +215,7 @@ def test_fence_does_not_complete_while_a_path_has_the_nodes_previous_key(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB, dlm=False)
 def test_node_that_is_paused_during_unfencing_stays_fenced(lab):
-    """R4, R5: a paused virtual machine resumes and assumes that it still has quorum."""
+    """A paused VM resumes and assumes that it still has quorum (reserve.rst, R4 and R5)."""
     cluster, host = ReserveCluster(lab), lab.hosts[2]
     cluster.connect(watchdog=False)
     cluster.configure(cluster.nodeids, 'two_node = 1')
@@ -271,7 +271,7 @@ def test_leave_during_unfencing_keeps_the_reservation(lab):
 
 @pytest.mark.release
 def test_node_that_fails_during_unfencing_blocks_no_other_node(lab):
-    """R1: node 3 has a key only on the first disk, but is in no group, so it needs no fence."""
+    """Node 3 has a key on one disk only. It is in no group, so needs no fence (reserve.rst, R1)."""
     cluster = ReserveCluster(lab, filesystems=2)
     cluster.connect()
     join_and_stop_pathd_before(cluster, 3, 'register', skip=1)
@@ -287,7 +287,10 @@ def test_node_that_fails_during_unfencing_blocks_no_other_node(lab):
 
 @pytest.mark.release
 def test_disk_add_does_not_complete_if_a_fenced_node_registers_on_the_new_disk(lab):
-    """R3, R5: node 3's fence does not include the new disk, so its late REGISTER there succeeds."""
+    """Node 3 sends a late REGISTER to a disk that is being added (reserve.rst, R3 and R5).
+
+    The REGISTER succeeds, because the fence of node 3 did not include that disk.
+    """
     cluster, host = ReserveCluster(lab), lab.hosts[1]
     cluster.connect(watchdog=False)
     cluster.configure(cluster.nodeids, disks=[1])

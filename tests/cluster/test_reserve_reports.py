@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Incidents reported for fence_scsi, multipath, open-iscsi and SBD, replayed with vcs_reserve.
 
-Each test links to the public bug report that it reproduces. R1 to R7 are the rules in
-Documentation/internals/reserve.rst. Times are in seconds.
+Each test links to the public bug report that it reproduces. Times are in seconds.
 """
 
 import re
@@ -93,7 +92,7 @@ def test_nodes_replace_their_keys_after_a_power_failure_changes_their_isids(lab,
 @two_nodes
 @two_disks
 def test_fence_race_has_the_same_winner_on_all_disks(lab):
-    """R4: two nodes list their disks in opposite orders, and lose contact.
+    """Two nodes list their disks in opposite orders, and lose contact (reserve.rst, R4).
 
     With fence_scsi, each node won the race on some of the disks.
 
@@ -121,7 +120,7 @@ def test_fence_race_has_the_same_winner_on_all_disks(lab):
 
 @pytest.mark.lab(disk_size=4 * DISK_MIB)
 def test_fence_blocks_writes_to_a_disk_whose_reservation_was_released(lab):
-    """R2: the disks have all keys but no reservation when a node fails.
+    """A node fails while the disks have all keys but no reservation (reserve.rst, R2).
 
     Removing a key from such a disk stops no write. Here, a script has released the reservations.
 

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """How vcs_reserve registers its key: at the join, and as paths come and go.
 
-R1 to R7 are the rules in Documentation/internals/reserve.rst. On a host, sda and sdb are
-the two disks on the first path, and sdc and sdd on the second.
+On a host, sda and sdb are the two disks on the first path, and sdc and sdd on the second.
 """
 
 import re
@@ -47,7 +46,7 @@ def join_with_an_unresponsive_path(lab):
 
 @pytest.mark.release
 def test_disk_with_a_foreign_key_is_refused(lab):
-    """R7, R1: while a disk has a foreign key, the node neither registers nor joins a group."""
+    """A foreign key keeps the node from registering or joining a group (reserve.rst, R1 and R7)."""
     register = ('sg_persist -n -o -I -S {:x} '
                 '/dev/$(ls /sys/class/scsi_disk/*:1/device/block | grep ^sd | head -n 1)')
     cluster = ReserveCluster(lab).start()
@@ -75,7 +74,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
 
 @pytest.mark.lab(dlm=False)
 def test_node_without_quorum_registers_no_key(lab):
-    """R5: a node without quorum may already have been fenced, so it must not register."""
+    """A node without quorum may have been fenced, so it must not register (reserve.rst, R5)."""
     cluster = ReserveCluster(lab)
     cluster.connect(1, 2)
     cluster.connect(3, paths=())
@@ -115,7 +114,7 @@ def test_disk_list_survives_a_nodelist_change_and_keys_persist(lab):
 
 @one_disk
 def test_lease_applies_as_soon_as_a_key_is_registered(lab):
-    """R6: the lease applies although the node's unfencing is still pending."""
+    """The lease applies although the node's unfencing is still pending (reserve.rst, R6)."""
     start = join_with_an_unresponsive_path(lab).isolate(3, *PATHS)
     assert lab.hosts[3].wait_exit(10) - start <= reserve.RESET
 
@@ -181,7 +180,7 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
 
 @pytest.mark.slow
 def test_path_without_a_key_stays_out_of_multipath(lab):
-    """An unavailable path cannot be registered, so it must stay unused when it returns."""
+    """A path to an unavailable ALUA port cannot be registered, so multipath must not use it."""
     cluster = ReserveCluster(lab)
     cluster.san.separate_alua_group()
     cluster.connect()
@@ -217,7 +216,7 @@ def test_path_that_loses_its_key_is_registered_again(lab):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
 def test_path_that_lost_its_key_is_not_registered_while_multipath_uses_it(lab):
-    """R5: without vcs-pathd, a path that has lost its key stays in multipath.
+    """Without vcs-pathd, a path that has lost its key stays in multipath (reserve.rst, R5).
 
     The node reports this, and its unfencing becomes pending again.
     """
@@ -254,7 +253,7 @@ def test_node_with_only_a_standby_path_is_fenced(lab):
     cluster.check_fenced(3, start)
 
 
-# R5: paths of a fenced node
+# Paths of a fenced node (reserve.rst, R5)
 
 
 def test_fenced_node_cannot_write_on_a_new_path(lab):

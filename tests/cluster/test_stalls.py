@@ -18,8 +18,8 @@ STALL_SECONDS = 5
 WRITE_PAUSE_MS = 250
 # The interval at which vcsctl is run again on a node with a stalled writer.
 REPEAT_SECONDS = 2
-# Corosync needs almost STALL_SECONDS to detect a node failure. A query can therefore see the
-# stalled connection to the failed node, or the first phase of the recovery.
+# Corosync needs almost STALL_SECONDS to detect a node failure. vcsctl may therefore still report
+# the stalled connection to the failed node, or the first phase of the recovery.
 COROSYNC_DETECTION_CAUSES = r'tcp:\d|stop(:\d)?'
 FAULTS = []
 

@@ -11,7 +11,8 @@ from stack import configuration, gfs2
 from stack.cluster import Cluster
 from stack.debian import guide
 
-# After this long, the reported age of a wait has two digits, unlike the age of a new wait.
+# After this many seconds, a wait's reported age has two digits, which distinguishes it from a new
+# wait.
 OLD_WAIT_SECONDS = 10
 
 

@@ -156,7 +156,7 @@ def unload_userbridge_and_check_leaks(lab):
     host.run('killall vcs-fenced; rmmod vcs_userbridge && rmmod vcs')
     host.allow(r'kmemleak: \d+ new suspected')
     leaks = host.run(LEAK_SCAN, timeout=300).split('unreferenced object')
-    # Look for leaks from unloaded modules, whose stack frames have no symbol.
+    # Look for leaks from unloaded modules. Their stack frames show an address instead of a symbol.
     assert not [leak for leak in leaks if '] 0xffffffff' in leak]
 
 

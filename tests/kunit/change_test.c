@@ -103,8 +103,8 @@ static void full_hostname_table_drops_oldest_test(struct kunit *test)
 }
 
 /*
- * User-space clients on two nodes cannot use up the groups that are reserved for kernel listeners,
- * even though each node stays within its own limit on the number of groups.
+ * User-space clients cannot use up the groups that are reserved for kernel listeners, not even from
+ * two nodes that each stay within the per-node limit on the number of groups.
  */
 static void user_space_cannot_use_up_all_groups_test(struct kunit *test)
 {
@@ -122,8 +122,8 @@ static void user_space_cannot_use_up_all_groups_test(struct kunit *test)
 }
 
 /*
- * S1: a member must report "stopped" before "done". Reports are accepted only from the member's
- * current incarnation, and only for the current recovery.
+ * A member must report "stopped" before "done" (safety.rst, S1). Reports are accepted only from the
+ * member's current incarnation, and only for the current recovery.
  */
 static void stale_recovery_progress_is_rejected_test(struct kunit *test)
 {

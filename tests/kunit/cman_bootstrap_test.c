@@ -65,7 +65,7 @@ static void cluster_forms_once_all_nodes_are_present_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->nr_departed, 0);
 }
 
-/* S5: before forming a cluster, the nodes listen for one failure timeout, and no longer. */
+/* Before forming a cluster, the nodes listen for just one failure timeout (safety.rst, S5). */
 static void cluster_forms_after_one_failure_timeout_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -264,8 +264,8 @@ static void expect_formation_blocked_by_node(struct sm_world *w, u32 n, u32 node
 }
 
 /*
- * P9: node 1 starts with a nodelist that contains only itself, while nodes 2 and 3 are in a
- * cluster. Node 1 must not form a second cluster.
+ * Node 1 starts with a nodelist that contains only itself, while nodes 2 and 3 are in a cluster.
+ * Node 1 must not form a second cluster (safety.rst, P9).
  */
 static void unknown_cluster_blocks_formation_test(struct kunit *test)
 {
@@ -288,8 +288,9 @@ static void unknown_cluster_blocks_formation_test(struct kunit *test)
 }
 
 /*
- * Node 1 has seen another cluster's members 2 and 3, which its nodelist lacks. Node 2 becomes
- * unreachable; node 3 restarts and is then powered off. Node 1 must keep waiting for node 2.
+ * Node 1 has seen nodes 2 and 3 in another cluster; they are not in node 1's nodelist. Node 2
+ * becomes unreachable; node 3 restarts and is then powered off. Node 1 must keep waiting for node
+ * 2.
  */
 static void silent_unknown_member_still_blocks_formation_test(struct kunit *test)
 {
@@ -331,7 +332,7 @@ static void cluster_discovered_late_blocks_formation_test(struct kunit *test)
 	expect_formation_blocked_by_node(w, 0, 3);
 }
 
-/* A node that is outside the nodelist and in no cluster blocks formation only while it runs. */
+/* An unknown node that belongs to no cluster blocks formation only while it is running. */
 static void running_unknown_node_blocks_formation_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -340,7 +341,7 @@ static void running_unknown_node_blocks_formation_test(struct kunit *test)
 	sm_start_nodes(w, 2, 1);
 	set_nodelist_size(w, 3);
 	sm_start_node(w, 2, 3);
-	/* Only node 2 hears the unknown node 3, and reports that node to node 1. */
+	/* Only node 2 receives packets from the unknown node 3, and reports it to node 1. */
 	w->cut[2] = BIT_ULL(0);
 	sm_run_ticks(w, 60);
 	expect_formation_blocked_by_node(w, 1, 3);
@@ -419,8 +420,8 @@ static void send_only_member_does_not_block_formation_test(struct kunit *test)
 }
 
 /*
- * S5: if two hosts have the same node ID, neither is in the first view. This holds even if the
- * proposer is not the node that detects the duplicate.
+ * If two hosts have the same node ID, neither is in the first view (safety.rst, S5). This holds
+ * even if the proposer is not the node that detects the duplicate.
  */
 static void first_view_excludes_duplicate_nodeid_test(struct kunit *test)
 {
@@ -538,8 +539,8 @@ static enum cman_drop send_form_promise(struct sm_world *w, u32 from, u64 number
 }
 
 /*
- * P4: the proposer of the first view adopts the view that was accepted under the highest ballot,
- * whichever promise arrives first.
+ * The proposer of the first view adopts the view that was accepted under the highest ballot,
+ * whichever promise arrives first (safety.rst, P4).
  */
 static void proposer_adopts_view_of_highest_ballot_test(struct kunit *test)
 {
@@ -560,7 +561,7 @@ static void proposer_adopts_view_of_highest_ballot_test(struct kunit *test)
 	}
 }
 
-/* P4: a view that any node has accepted may already be decided, so the proposer must adopt it. */
+/* The proposer must adopt an accepted view, which may already be decided (safety.rst, P4). */
 static void proposer_adopts_accepted_view_test(struct kunit *test)
 {
 	u32 acceptor;
@@ -575,7 +576,7 @@ static void proposer_adopts_accepted_view_test(struct kunit *test)
 	}
 }
 
-/* P1: during formation, an acceptor rejects any ballot below the ballot that it has promised. */
+/* During formation, an acceptor rejects ballots below its promised ballot (safety.rst, P1). */
 static void formation_rejects_ballot_below_promise_test(struct kunit *test)
 {
 	struct sm_world *w = create_discovering_world(test);
@@ -587,7 +588,7 @@ static void formation_rejects_ballot_below_promise_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, send_form_request(w, 1, 5, make_first_view(w, 3, 1)), CMAN_DROP_NONE);
 }
 
-/* P2: the first view is decided only when a majority has accepted it. */
+/* The first view is decided only when a majority has accepted it (safety.rst, P2). */
 static void formation_needs_majority_test(struct kunit *test)
 {
 	struct sm_world *w = create_discovering_world(test);
@@ -604,7 +605,7 @@ static void acceptor_rejects_invalid_first_view_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, send_form_request(w, 1, 1, make_first_view(w, 1, 1)),
 			CMAN_DROP_STATE);
-	/* T2: the nodelist in the view differs from the acceptor's. */
+	/* The nodelist in the view differs from the acceptor's (safety.rst, T2). */
 	w->nodes[1].sm->reconfig.stored = 1;
 	view->nodes = w->config.nodes;
 	view->nodes.version = 2;
@@ -621,11 +622,11 @@ static void acceptor_repeats_formation_checks_test(struct kunit *test)
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER };
 	struct sm_world *w = create_discovering_world(test);
 
-	/* P9: the acceptor has seen a member of another cluster. */
+	/* The acceptor has seen a member of another cluster (safety.rst, P9). */
 	sm_inject(w, 3, 1, &hello);
 	KUNIT_EXPECT_EQ(test, send_form_request(w, 1, 1, NULL), CMAN_DROP_STATE);
 
-	/* S5: the acceptor has recently heard from the proposer's previous incarnation. */
+	/* The proposer's previous incarnation has recently sent a packet (safety.rst, S5). */
 	w = create_discovering_world(test);
 	sm_start_node(w, 2, 3);
 	sm_run_ticks(w, 1);

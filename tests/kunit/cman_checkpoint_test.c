@@ -69,8 +69,8 @@ static void restart_from_checkpoint_keeps_membership_test(struct kunit *test)
 }
 
 /*
- * P1: expect that changing only @field requires a new checkpoint, and that the new value survives a
- * restart of node 2.
+ * Expect that changing only @field requires a new checkpoint, and that the new value survives a
+ * restart of node 2 (safety.rst, P1).
  */
 #define EXPECT_STORED(w, field) expect_field_is_checkpointed(w, (u8 *)&(field), #field)
 

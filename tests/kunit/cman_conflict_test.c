@@ -264,8 +264,8 @@ static void inject_other_cluster_heartbeats(struct sm_world *w, u32 votes, u8 uu
 }
 
 /*
- * P10: of two separately formed quorate clusters, the one with fewer votes must shut down. The
- * cluster UUID breaks a tie.
+ * Of two separately formed quorate clusters, the one with fewer votes must shut down (safety.rst,
+ * P10). The cluster UUID breaks a tie.
  */
 static void cluster_with_fewer_votes_shuts_down_test(struct kunit *test)
 {
@@ -324,8 +324,8 @@ static void one_of_two_inquorate_clusters_shuts_down_test(struct kunit *test)
 }
 
 /*
- * G2: a heartbeat from a later view shows that this node's view is outdated, so the node loses
- * quorum.
+ * A heartbeat from a later view shows that this node's view is outdated, so the node loses quorum
+ * (safety.rst, G2).
  */
 static void outdated_view_is_not_quorate_test(struct kunit *test)
 {
@@ -350,7 +350,10 @@ static void stalled_members_do_not_count_for_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-/* P10: the smaller cluster shuts down even if its nodelist lacks the larger cluster's nodes. */
+/*
+ * The smaller cluster shuts down even if the larger cluster's nodes are not in its nodelist
+ * (safety.rst, P10).
+ */
 static void larger_cluster_of_unknown_nodes_evicts_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -367,7 +370,7 @@ static void larger_cluster_of_unknown_nodes_evicts_node_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 }
 
-/* P2, P5: only the members of this cluster take part in a ballot. */
+/* Only the members of this cluster take part in a ballot (safety.rst, P2 and P5). */
 static void prepare_from_non_member_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -383,12 +386,18 @@ static void prepare_from_non_member_is_dropped_test(struct kunit *test)
 	w->nodes[2].incarnation--;
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_NONE);
 	sm_flush_packets(w);
-	/* P7: a member is also ignored if an accepted proposal lists it as fenced or restarted. */
+	/*
+	 * A member is also ignored if an accepted proposal lists it as fenced or restarted
+	 * (safety.rst, P7).
+	 */
 	w->nodes[1].sm->consensus.ended = BIT_ULL(2);
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
 }
 
-/* G6: a clean leave avoids fencing, so only the member's current incarnation may send LEAVE. */
+/*
+ * A clean leave avoids fencing, so LEAVE is accepted only from the member's current incarnation
+ * (safety.rst, G6).
+ */
 static void leave_from_other_incarnation_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -399,7 +408,9 @@ static void leave_from_other_incarnation_is_dropped_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 0, &msg), CMAN_DROP_STATE);
 }
 
-/* P2, P4: a delayed reply to an earlier ballot is not counted in the current ballot. */
+/*
+ * A delayed reply to an earlier ballot does not count in the current one (safety.rst, P2 and P4).
+ */
 static void reply_to_earlier_ballot_is_ignored_test(struct kunit *test)
 {
 	struct cman_paxos *paxos = &sm_world_create_formed(test, 3, false)->nodes[0].sm->paxos;

@@ -46,7 +46,7 @@ static void hold_ms_extends_failure_timeout_test(struct kunit *test)
 {
 	struct sm_world *w = create_corosyncd_world(test, 3);
 
-	/* The node's daemon is down but its corosync is up, so the peers wait. */
+	/* The node's daemon is down but its corosync is up, so the peers do not remove it yet. */
 	w->nodes[2].off = true;
 	sm_run_ticks(w, HOLD_TICKS - 5);
 	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_VIEW, 0));
@@ -196,7 +196,9 @@ static void early_delivery_does_not_wait_for_decide_test(struct kunit *test)
 		KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[n], CMAN_ACT_DELIVER, 0));
 		KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[n], CMAN_ACT_DELIVER, 1));
 	}
-	/* P7: early delivery stops once any acceptor has been fenced or has restarted. */
+	/*
+	 * Early delivery stops once any acceptor has been fenced or has restarted (safety.rst, P7).
+	 */
 	w->nodes[1].sm->consensus.ended = BIT_ULL(2);
 	w->drop_type = CMAN_MSG_ACCEPTED;
 	sm_submit(w, 0, 'y', 0);

@@ -265,7 +265,8 @@ static void node_returning_late_from_outage_stays_member_test(struct kunit *test
 }
 
 /*
- * When links recover one by one, the last link also gets the full timeout before a node is evicted.
+ * When links recover one by one, no node is evicted until the last link has also had the full
+ * timeout to recover.
  */
 static void staggered_link_recovery_evicts_no_node_test(struct kunit *test)
 {

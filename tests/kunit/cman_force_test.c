@@ -7,7 +7,7 @@
  * Only the nodes that a forced change removes are considered powered off. Node 4 was removed by an
  * earlier change, so node 4 must still be fenced.
  */
-static void force_confirms_off_only_nodes_it_removes_test(struct kunit *test)
+static void forced_change_marks_only_its_removed_nodes_as_off_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 4);
 	const struct cman_state *state = &w->nodes[0].sm->state;
@@ -97,8 +97,9 @@ static struct sm_world *create_forced_quorum_world(struct kunit *test)
 }
 
 /*
- * T5: node 4 cannot be added until nodes 2 and 3 have stored the forced nodelist. Otherwise, nodes
- * 2 and 3 could use their old nodelist to form a cluster, and would not fence node 4.
+ * Node 4 cannot be added until nodes 2 and 3 have stored the forced nodelist (safety.rst, T5).
+ * Otherwise, nodes 2 and 3 could use their old nodelist to form a cluster, and would not fence node
+ * 4.
  */
 static void outdated_nodes_block_adding_a_node_test(struct kunit *test)
 {
@@ -117,7 +118,7 @@ static void outdated_nodes_block_adding_a_node_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_nodes_with_outdated_nodelist(&w->nodes[0].sm->config.nodes), 0);
 }
 
-/* T5: a rejoined node stays marked as outdated until it has stored the current nodelist. */
+/* A rejoined node counts as outdated until it has stored the current nodelist (safety.rst, T5). */
 static void node_is_outdated_until_nodelist_is_stored_test(struct kunit *test)
 {
 	struct cman_event stored = { .type = CMAN_EV_STORED, .stored.version = 0 };
@@ -136,8 +137,8 @@ static void node_is_outdated_until_nodelist_is_stored_test(struct kunit *test)
 }
 
 /*
- * T5: quorum cannot be forced while node 4 is being added, because nodes 2 and 3 failed before they
- * stored the nodelist that contains node 4.
+ * Quorum cannot be forced while node 4 is being added, because nodes 2 and 3 failed before they
+ * stored the nodelist that contains node 4 (safety.rst, T5).
  */
 static void forced_quorum_is_refused_while_adding_node_test(struct kunit *test)
 {
@@ -210,7 +211,10 @@ static void live_unknown_node_blocks_forced_change_test(struct kunit *test)
 	expect_unknown_node_blocks_forced_change(test, CMAN_ROLE_MEMBER);
 }
 
-/* P9: another cluster's member that is not in the nodelist blocks formation even when silent. */
+/*
+ * A member of another cluster that is not in the local nodelist keeps blocking formation after it
+ * has gone silent (safety.rst, P9).
+ */
 static void silent_unknown_member_blocks_formation_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
@@ -416,9 +420,9 @@ static void decision_after_forced_quorum_is_dropped_test(struct kunit *test)
 }
 
 /*
- * T5: while node 1 is down, nodes 2 and 3 use their outdated nodelist to form a cluster, and add
- * node 4. They must then refuse node 1's forced nodelist, which lacks node 4. Otherwise, they would
- * form the next cluster without fencing node 4.
+ * While node 1 is down, nodes 2 and 3 use their outdated nodelist to form a cluster, and add node
+ * 4. They must then refuse node 1's forced nodelist, which lacks node 4 (safety.rst, T5).
+ * Otherwise, they would form the next cluster without fencing node 4.
  */
 static void add_node_and_expect_force_refused(struct sm_world *w)
 {
@@ -510,7 +514,9 @@ static void outdated_node_with_joint_nodelist_rejoins_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
-/* T5: node 2 refuses a forced nodelist that lacks a change made while node 1 was down. */
+/*
+ * Node 2 refuses a forced nodelist that lacks a change made while node 1 was down (safety.rst, T5).
+ */
 static void forced_nodelist_missing_a_change_is_refused_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
@@ -558,7 +564,10 @@ static struct sm_world *force_quorum_with_two_survivors(struct kunit *test, bool
 	return w;
 }
 
-/* T5: node 5 waits after a reboot, because the missing nodes' own cluster may have fenced it. */
+/*
+ * After a reboot, node 5 waits for the missing nodes: they may have formed their own cluster and
+ * fenced node 5 (safety.rst, T5).
+ */
 static void rebooted_node_waits_for_missing_majority_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
@@ -595,7 +604,7 @@ static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
  * If quorum was forced during a nodelist change, even a single outdated node is assumed to have a
  * majority under its old nodelist.
  */
-static void force_mid_change_assumes_old_majority_test(struct kunit *test)
+static void quorum_forced_during_change_assumes_old_majority_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
@@ -606,8 +615,8 @@ static void force_mid_change_assumes_old_majority_test(struct kunit *test)
 }
 
 /*
- * T5: nodes 2 and 3 form their own cluster, change its nodelist, and then lose quorum. Node 2 must
- * keep that change when node 1 returns with its forced nodelist.
+ * Nodes 2 and 3 form their own cluster, change its nodelist, and then lose quorum. Node 2 must keep
+ * that change when node 1 returns with its forced nodelist (safety.rst, T5).
  */
 static void inquorate_member_refuses_stale_forced_nodelist_test(struct kunit *test)
 {
@@ -648,7 +657,7 @@ static void node_rebooted_before_forced_quorum_joins_test(struct kunit *test)
 }
 
 static struct kunit_case cman_force_cases[] = {
-	KUNIT_CASE(force_confirms_off_only_nodes_it_removes_test),
+	KUNIT_CASE(forced_change_marks_only_its_removed_nodes_as_off_test),
 	KUNIT_CASE(two_node_stays_quorate_during_forced_removal_test),
 	KUNIT_CASE(quorate_cluster_ignores_forced_nodelist_test),
 	KUNIT_CASE(outdated_nodes_block_adding_a_node_test),
@@ -672,7 +681,7 @@ static struct kunit_case cman_force_cases[] = {
 	KUNIT_CASE(forced_nodelist_missing_a_change_is_refused_test),
 	KUNIT_CASE(rebooted_node_waits_for_missing_majority_test),
 	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
-	KUNIT_CASE(force_mid_change_assumes_old_majority_test),
+	KUNIT_CASE(quorum_forced_during_change_assumes_old_majority_test),
 	KUNIT_CASE(inquorate_member_refuses_stale_forced_nodelist_test),
 	KUNIT_CASE(confirm_off_lets_rebooted_node_join_test),
 	KUNIT_CASE(node_rebooted_before_forced_quorum_joins_test),

@@ -27,12 +27,12 @@ static void all_nodes_can_leave_cleanly_test(struct kunit *test)
 	sm_submit(w, 2, 'x', -ENOTCONN);
 }
 
-static void drained_node_rejoins_without_fence_test(struct kunit *test)
+static void node_that_stopped_io_rejoins_without_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *query;
 
-	/* A node that rejoins without a reboot needs no fence if its I/O has drained. */
+	/* A node that rejoins without a reboot needs no fence if it has stopped all I/O. */
 	sm_start_node(w, 2, 102);
 	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
@@ -56,7 +56,9 @@ static void join_waits_for_admission_by_core_test(struct kunit *test)
 	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_JOIN_BLOCKED));
-	/* P6: the core's reply to an earlier admission query does not admit the node. */
+	/*
+	 * The core's reply to an earlier admission query does not admit the node (safety.rst, P6).
+	 */
 	w->nodes[0].sm->admit.joiners[2].admit_cookie = 5;
 	sm_send_event(w, 0, &(struct cman_event){ .type = CMAN_EV_ADMIT, .admit = { 4, true } });
 	KUNIT_EXPECT_FALSE(test, w->nodes[0].sm->admit.joiners[2].admitted);
@@ -144,7 +146,7 @@ static void regained_quorum_invalidates_admission_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
 }
 
-/* S5: a cloned host is refused. It has the same IDs as the original, which may still write. */
+/* A clone is refused, because the original with the same IDs may still write (safety.rst, S5). */
 static void clone_of_live_member_cannot_join_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -176,9 +178,9 @@ static void clone_of_live_member_cannot_join_test(struct kunit *test)
 }
 
 /*
- * S5: a clone is restored from a memory snapshot that was taken before the node joined. The clone
- * has the original's load ID and nothing mounted, and asks to join. The original must be fenced
- * nevertheless, because it may still be writing.
+ * A clone is restored from a memory snapshot that was taken before the node joined. The clone has
+ * the original's load ID and nothing mounted, and asks to join. The original must be fenced
+ * nevertheless, because it may still be writing (safety.rst, S5).
  */
 static void snapshot_clone_does_not_replace_fence_test(struct kunit *test)
 {
@@ -210,7 +212,7 @@ static void quick_restart_needs_no_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_FAILED);
 }
 
-/* If several hosts share a machine ID, a reboot of one of these hosts does not replace a fence. */
+/* If several hosts share a machine ID, a node needs a fence even after it has rebooted. */
 static void reboot_with_shared_machine_id_needs_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -373,10 +375,10 @@ static void unanswered_join_is_logged_and_retried_test(struct kunit *test)
 }
 
 /*
- * S5: checks when a joining node's earlier incarnations are known to have stopped their I/O. The
- * earlier incarnation of node 3 has load ID 102 and machine ID 3.
+ * Checks when a joining node's earlier incarnations are known to have stopped their I/O
+ * (safety.rst, S5). The earlier incarnation of node 3 has load ID 102 and machine ID 3.
  */
-static void skipping_fence_needs_drain_or_reboot_test(struct kunit *test)
+static void skipping_fence_needs_stopped_io_or_reboot_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[0].sm;
@@ -406,7 +408,7 @@ static void skipping_fence_needs_drain_or_reboot_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_prev_incarnation_cannot_do_io(sm, 2));
 }
 
-/* S5: an incarnation is considered alive as long as any member receives its heartbeats. */
+/* An incarnation counts as alive as long as any member receives its heartbeats (safety.rst, S5). */
 static void node_heard_by_any_member_is_not_silent_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -419,8 +421,8 @@ static void node_heard_by_any_member_is_not_silent_test(struct kunit *test)
 }
 
 /*
- * S5: an admission is revoked if the node's previous incarnation sends a heartbeat before the new
- * view is proposed.
+ * An admission is revoked if the node's previous incarnation sends a heartbeat before the new view
+ * is proposed (safety.rst, S5).
  */
 static void old_incarnation_heartbeat_revokes_admission_test(struct kunit *test)
 {
@@ -437,7 +439,7 @@ static void old_incarnation_heartbeat_revokes_admission_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, cman_member_incarnation(sm, 3), w->nodes[2].incarnation);
 }
 
-/* P5: an incarnation that has departed cannot become a member again. */
+/* An incarnation that has departed cannot become a member again (safety.rst, P5). */
 static void departed_incarnation_is_refused_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -453,7 +455,7 @@ static void departed_incarnation_is_refused_test(struct kunit *test)
 
 static struct kunit_case cman_join_cases[] = {
 	KUNIT_CASE(all_nodes_can_leave_cleanly_test),
-	KUNIT_CASE(drained_node_rejoins_without_fence_test),
+	KUNIT_CASE(node_that_stopped_io_rejoins_without_fence_test),
 	KUNIT_CASE(join_waits_for_admission_by_core_test),
 	KUNIT_CASE(agreed_message_invalidates_admission_test),
 	KUNIT_CASE(regained_quorum_invalidates_admission_test),
@@ -468,7 +470,7 @@ static struct kunit_case cman_join_cases[] = {
 	KUNIT_CASE(broken_link_blocks_join_test),
 	KUNIT_CASE(join_that_restores_quorum_ignores_broken_link_test),
 	KUNIT_CASE(unanswered_join_is_logged_and_retried_test),
-	KUNIT_CASE(skipping_fence_needs_drain_or_reboot_test),
+	KUNIT_CASE(skipping_fence_needs_stopped_io_or_reboot_test),
 	KUNIT_CASE(node_heard_by_any_member_is_not_silent_test),
 	KUNIT_CASE(old_incarnation_heartbeat_revokes_admission_test),
 	KUNIT_CASE(departed_incarnation_is_refused_test),

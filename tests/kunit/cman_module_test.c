@@ -274,7 +274,7 @@ static void replayed_packet_is_dropped_test(struct kunit *test)
 	stop_two_nodes(test);
 }
 
-/* T3: a removal notice is not encrypted, so anybody can send one. A forged notice is ignored. */
+/* Removal notices are not encrypted, but a forged notice is ignored (safety.rst, T3). */
 static void forged_removal_notice_is_ignored_test(struct kunit *test)
 {
 	union cman_addr addr = { .in.sin_family = AF_INET };
@@ -313,10 +313,13 @@ static void key_rotation_replaces_key_on_both_nodes_test(struct kunit *test)
 
 	start_two_nodes(test, node, key_a);
 	ops = pair[0]->provider->nodelist_ops;
-	/* S5, T2: by default, reboot_fences is off and no nodelist is marked as stored. */
+	/*
+	 * By default, reboot_fences is off and no nodelist is marked as stored (safety.rst, S5 and
+	 * T2).
+	 */
 	KUNIT_EXPECT_FALSE(test, node[0]->sm->config.reboot_fences);
 	KUNIT_EXPECT_EQ(test, node[0]->sm->reconfig.stored, 0);
-	/* T2: reporting a future nodelist version as stored is refused. */
+	/* Reporting a future nodelist version as stored is refused (safety.rst, T2). */
 	KUNIT_EXPECT_EQ(test, ops->stored(pair[0], 1), -ESTALE);
 	EXPECT_EVENTUALLY(test, report_nodelists_stored(node, 0));
 	for (nr_keys = 2; nr_keys; nr_keys--) {
@@ -334,8 +337,8 @@ static void key_rotation_replaces_key_on_both_nodes_test(struct kunit *test)
 }
 
 /*
- * G6, S3: an evicted node does not leave cleanly. The peer removes that node from the view only
- * after a fence has returned VCS_FENCE_SUCCESS.
+ * An evicted node does not leave cleanly (safety.rst, G6 and S3). The peer removes that node from
+ * the view only after a fence has returned VCS_FENCE_SUCCESS.
  */
 static void evicted_peer_needs_fence_test(struct kunit *test)
 {

@@ -44,9 +44,9 @@ static void tie_breaker_is_lowest_voting_nodeid_test(struct kunit *test)
 }
 
 /*
- * P2, T1: if a set of nodes is a majority of a joint nodelist, the remaining nodes are a majority
- * of neither the old nor the new nodelist. Checks all vote changes for four nodes with 0 to 2 votes
- * each, and all sets of those nodes.
+ * If a set of nodes is a majority of a joint nodelist, the remaining nodes are a majority of
+ * neither the old nor the new nodelist (safety.rst, P2 and T1). Checks all vote changes for four
+ * nodes with 0 to 2 votes each, and all sets of those nodes.
  */
 static void joint_majority_overlaps_old_and_new_majority_test(struct kunit *test)
 {
@@ -167,8 +167,8 @@ static void decision_needs_majority_or_fenced_nodes_test(struct kunit *test)
 }
 
 /*
- * P7: the base (the nodes that have been continuously present) must be a majority. If two nodes
- * restarted while this node was isolated, they may have joined another partition.
+ * The base (the nodes that have been continuously present) must be a majority (safety.rst, P7). If
+ * two nodes restarted while this node was isolated, they may have joined another partition.
  */
 static void continuously_present_nodes_need_majority_test(struct kunit *test)
 {

@@ -66,7 +66,7 @@ static void old_format_member_blocks_new_nodelist_fields_test(struct kunit *test
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->config.nodes.failure_timeout_ms, 2000);
 }
 
-/* S5: a longer failure timeout also prolongs the search for an existing cluster. */
+/* A longer failure timeout also prolongs the search for an existing cluster (safety.rst, S5). */
 static void longer_failure_timeout_extends_discovery_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
@@ -78,7 +78,7 @@ static void longer_failure_timeout_extends_discovery_test(struct kunit *test)
 	KUNIT_EXPECT_GT(test, cman_formation_wait_ms(w->nodes[2].sm), VCS_FAILURE_TIMEOUT_MAX_MS);
 }
 
-/* T1: a joint nodelist is dropped if its old votes differ from the receiver's current votes. */
+/* A node drops a joint nodelist whose old votes differ from the current votes (safety.rst, T1). */
 static void joint_nodelist_needs_matching_old_votes_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
@@ -102,7 +102,7 @@ static void joint_nodelist_needs_matching_old_votes_test(struct kunit *test)
  * A member that has lost contact with the other members does not leave merely because a non-member
  * has a newer nodelist.
  */
-static void member_leaves_if_peer_has_newer_nodelist_test(struct kunit *test)
+static void member_leaves_only_if_another_member_has_newer_nodelist_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 5);
 	struct cman_nodelist *nodes = &w->config.nodes;
@@ -115,7 +115,7 @@ static void member_leaves_if_peer_has_newer_nodelist_test(struct kunit *test)
 	sm_start_node(w, 4, 0);
 	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_MEMBER);
-	/* Node 1 does leave when a silent member returns and has the newer nodelist. */
+	/* Node 1 does leave when an unreachable member returns with the newer nodelist. */
 	partition_nodes(w, BIT(0) | BIT(1) | BIT(4));
 	sm_start_node(w, 1, 0);
 	run_ticks(w, WAIT_TICKS);
@@ -160,8 +160,8 @@ static void replies_to_deleted_node_are_rate_limited_test(struct kunit *test)
 }
 
 /*
- * P9: nodes 2 and 3 were removed while powered off, and have since used nodelist version 0 to form
- * a cluster. Node 1 must not form a second cluster.
+ * Nodes 2 and 3 were removed while powered off, and have since used nodelist version 0 to form a
+ * cluster. Node 1 must not form a second cluster (safety.rst, P9).
  */
 static void cluster_of_deleted_nodes_blocks_formation_test(struct kunit *test)
 {
@@ -347,8 +347,8 @@ static void removed_node_gets_no_key_test(struct kunit *test)
 }
 
 /*
- * T2: a change waits until a majority has stored the joint nodelist, and the next change waits
- * likewise for the final nodelist. Unlike run_ticks(), sm_run_ticks() stores nothing.
+ * A change waits until a majority has stored the joint nodelist, and the next change waits likewise
+ * for the final nodelist (safety.rst, T2). Unlike run_ticks(), sm_run_ticks() stores nothing.
  */
 static void change_waits_until_nodelist_is_stored_test(struct kunit *test)
 {
@@ -363,7 +363,7 @@ static void change_waits_until_nodelist_is_stored_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(3), CMAN_NODE_REMOVED, false), -EBUSY);
 }
 
-/* T3: a node becomes a tombstone only after it was removed and has left the view. */
+/* A node becomes a tombstone only after it was removed and has left the view (safety.rst, T3). */
 static void node_must_be_removed_before_tombstone_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 5);
@@ -375,7 +375,7 @@ static void node_must_be_removed_before_tombstone_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(3), CMAN_NODE_TOMBSTONE, false), -EINVAL);
 }
 
-/* T1: a single vote gives no quorum until the change to two_node is complete. */
+/* A single vote gives no quorum until the change to two_node is complete (safety.rst, T1). */
 static void two_node_applies_only_after_commit_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 2);
@@ -389,7 +389,7 @@ static void two_node_applies_only_after_commit_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 1);
 }
 
-/* T2: a node refuses another cluster's nodelist, and a view that contains an older nodelist. */
+/* A node refuses another cluster's nodelist, and a view with an older nodelist (safety.rst, T2). */
 static void foreign_or_older_nodelist_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
@@ -423,7 +423,7 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(old_format_member_blocks_new_nodelist_fields_test),
 	KUNIT_CASE(longer_failure_timeout_extends_discovery_test),
 	KUNIT_CASE(joint_nodelist_needs_matching_old_votes_test),
-	KUNIT_CASE(member_leaves_if_peer_has_newer_nodelist_test),
+	KUNIT_CASE(member_leaves_only_if_another_member_has_newer_nodelist_test),
 	KUNIT_CASE(deleted_node_gets_removal_notice_test),
 	KUNIT_CASE(replies_to_deleted_node_are_rate_limited_test),
 	KUNIT_CASE(cluster_of_deleted_nodes_blocks_formation_test),

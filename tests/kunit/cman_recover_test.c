@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests recovery after a majority of the members (the Paxos acceptors) has been lost (rule P7). */
+/* Tests recovery after the loss of a majority of the Paxos acceptors (safety.rst, P7). */
 #include "sm_world.h"
 #include "suite.h"
 
@@ -467,7 +467,7 @@ static void abandoned_join_invalidates_fences_test(struct kunit *test)
 	expect_fence_results_discarded(w);
 }
 
-/* A node is still continuously present if its response arrives after the next challenge. */
+/* A node counts as continuously present even if it responds only after the next challenge. */
 static void late_challenge_response_keeps_fences_valid_test(struct kunit *test)
 {
 	struct sm_world *w = create_world_with_pending_fences(test);

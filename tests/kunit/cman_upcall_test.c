@@ -164,7 +164,7 @@ static void queue_action(struct cman_engine *engine, const struct cman_action *a
 	kfifo_in(&engine->queue, (const u8 *)action, sizeof(*action));
 }
 
-/* The first byte of the view's UUID is its generation. */
+/* The first byte of the view's UUID is set to @generation. */
 static void queue_view(struct cman_engine *engine, u64 generation)
 {
 	struct cman_action action = { .type = CMAN_ACT_VIEW };
@@ -398,7 +398,7 @@ static void log_formats_ballots_and_empty_sets_test(struct kunit *test)
 	}
 }
 
-/* S3, P6: if the core rejects a fence or admission request, cman treats it as failed. */
+/* A fence or admission request that the core rejects counts as failed (safety.rst, S3 and P6). */
 static void rejected_fence_or_admit_request_fails_test(struct kunit *test)
 {
 	core.request_error = -EBUSY;

@@ -540,10 +540,10 @@ static void malformed_batch_is_rejected_test(struct kunit *test)
 	buf[0] = CMAN_VALUE_VIEW;
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_TYPE);
 	buf[0] = CMAN_VALUE_BATCH;
-	buf[3] = 0;	/* the node ID */
+	buf[3] = 0;	/* corrupt the node ID */
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_RANGE);
 	buf[3] = 1;
-	buf[15]++;	/* the length */
+	buf[15]++;	/* corrupt the length */
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_SHORT);
 	buf[16] = 0xff;
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_SHORT);

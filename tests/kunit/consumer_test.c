@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests how <linux/vcs.h> prevents or reports the failure of a consumer, its rejection, and the
- * loss of quorum. Also tests slots and host names.
+ * Tests the consumer API in <linux/vcs.h>: failed callbacks, rejected listeners, quorum changes,
+ * fence requests, registration, slots and host names.
  */
 #include <linux/delay.h>
 #include <linux/net.h>
@@ -144,8 +144,8 @@ static void first_start_error_is_not_reported_as_eviction_test(struct kunit *tes
 }
 
 /*
- * G8: a listener whose start fails after an earlier successful start may still be using shared
- * resources, so the other members must fence this node.
+ * A listener whose start fails after an earlier successful start may still be using shared
+ * resources, so the other members must fence this node (safety.rst, G8).
  */
 static void failed_later_start_evicts_node_test(struct kunit *test)
 {
@@ -182,8 +182,8 @@ static void blocked_leave_work(struct work_struct *work)
 }
 
 /*
- * G6: after a failed start, the node must not leave cleanly, even if the consumer unregisters and a
- * leave is requested before the eviction has been carried out.
+ * After a failed start, the node must not leave cleanly, even if the consumer unregisters and a
+ * leave is requested before the eviction has been carried out (safety.rst, G6).
  */
 static void failed_later_start_never_leaves_cleanly_test(struct kunit *test)
 {
@@ -205,7 +205,7 @@ static void failed_later_start_never_leaves_cleanly_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 }
 
-/* G1: if a stop exceeds the callback timeout, the core logs the timeout and keeps waiting. */
+/* If a stop exceeds the callback timeout, the core logs this and keeps waiting (safety.rst, G1). */
 static void stop_timeout_is_logged_and_recovery_waits_test(struct kunit *test)
 {
 	form_group(test, "callback_timeout=2,timeout_policy=report");
@@ -723,8 +723,8 @@ static void joiner_takes_freed_group_slot_test(struct kunit *test)
 }
 
 /*
- * G9: all members of a group depart, and a listener joins before their state is recovered. The new
- * member must not get a departed member's slot.
+ * All members of a group depart, and a listener joins before their state is recovered. The new
+ * member must not get a departed member's slot (safety.rst, G9).
  */
 static void slot_is_not_reused_before_recovery_finishes_test(struct kunit *test)
 {

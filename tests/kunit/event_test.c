@@ -214,8 +214,8 @@ static void fence_requests_use_own_multicast_group_test(struct kunit *test)
 }
 
 /*
- * S4: the reply to FENCE_ACCEPT states that a power fence is required, and gives the remaining
- * fence delay.
+ * The reply to FENCE_ACCEPT states that a power fence is required, and gives the remaining fence
+ * delay (safety.rst, S4).
  */
 static void prequorum_request_has_power_flag_and_delay_test(struct kunit *test)
 {

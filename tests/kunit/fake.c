@@ -363,7 +363,7 @@ void fake_await_state(struct kunit *test, struct vcs_cluster *cluster,
 		KUNIT_FAIL(test, "cluster state is %d, expected %d", cluster->state, state);
 }
 
-void fake_await_drained(struct kunit *test, struct vcs_cluster *cluster)
+void fake_await_no_stateful_listeners(struct kunit *test, struct vcs_cluster *cluster)
 {
 	int ms;
 

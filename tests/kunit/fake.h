@@ -29,7 +29,7 @@ struct kunit;
 struct fake {
 	struct vcs_cluster *cluster;	/* set from join() until leave() */
 	struct vcs_uuid uuid;
-	u64 generation;			/* of the last published view */
+	u64 generation;			/* generation of the last published view */
 	struct vcs_member members[FAKE_MEMBERS];
 	u32 nr_members;
 	struct vcs_departed departed[FAKE_MEMBERS];
@@ -81,7 +81,7 @@ void fake_remove_node(u32 nodeid, enum vcs_leave_reason reason);
 /* Gives @nodeid a stateful listener and removes the node as failed, so that it must be fenced. */
 void fake_fail_node(u32 nodeid);
 int fake_publish_view(void);
-/* Does not wait for memory. After -ENOMEM, the next call publishes the same view again. */
+/* Publishes without waiting for memory. After -ENOMEM, the next call retries the same view. */
 int fake_try_publish(const char **reason);
 int fake_set_quorate(bool quorate);
 /* Publishes the next view and reports it as quorate. */
@@ -112,7 +112,7 @@ void fake_end_cluster(struct kunit *test, struct vcs_cluster *cluster);
 struct vcs_cluster *fake_rejoin_with_state(struct kunit *test, struct vcs_cluster *cluster,
 					   const char *options);
 /* Waits until the last stateful listener has unregistered. */
-void fake_await_drained(struct kunit *test, struct vcs_cluster *cluster);
+void fake_await_no_stateful_listeners(struct kunit *test, struct vcs_cluster *cluster);
 void fake_await_state(struct kunit *test, struct vcs_cluster *cluster,
 		      enum vcs_cluster_state state);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the fence list: state transitions, actor selection, ordering and capacity. */
+/* Tests the fence list: state transitions, fence actor selection, ordering and capacity. */
 #include <linux/slab.h>
 
 #include "vcs/fence/list.h"
@@ -79,7 +79,7 @@ enum event {
 struct transition {
 	enum event event;
 	enum state to[4];	/* next state from ABSENT, PENDING, CLAIMED, FENCED */
-	u32 actor;		/* expected actor, unless the entry is absent or fenced */
+	u32 actor;		/* expected fence actor, unless absent or fenced */
 };
 
 static const struct transition transitions[] = {
@@ -218,8 +218,8 @@ static void every_event_in_every_fence_state_test(struct kunit *test)
 }
 
 /*
- * The role of actor rotates among the members that can fence. A member that becomes able to fence
- * does not take over the current attempt.
+ * The role of fence actor rotates among the members that can fence. A member that becomes able to
+ * fence does not take over the current attempt.
  */
 static void actor_rotates_after_failed_attempt_test(struct kunit *test)
 {
@@ -251,7 +251,7 @@ static void actor_rotates_after_failed_attempt_test(struct kunit *test)
 				   vcs_fence_list_fail_attempt(list, TARGET, INCARNATION, i + 1));
 	}
 	/*
-	 * If the actor can no longer fence, the next attempt begins without incrementing the
+	 * If the fence actor can no longer fence, the next attempt begins without incrementing the
 	 * failure count.
 	 */
 	vcs_fence_list_set_can_fence(list, entry->actor, false);
@@ -262,8 +262,8 @@ static void actor_rotates_after_failed_attempt_test(struct kunit *test)
 }
 
 /*
- * The target is never the actor. If an entry has no actor, the first member that becomes able to
- * fence is chosen.
+ * The target is never the fence actor. If an entry has no fence actor, the first member that
+ * becomes able to fence is chosen.
  */
 static void first_capable_member_becomes_actor_test(struct kunit *test)
 {
@@ -279,7 +279,7 @@ static void first_capable_member_becomes_actor_test(struct kunit *test)
 							      ACTOR, 5));
 	vcs_fence_list_set_can_fence(list, 4, true);
 	KUNIT_EXPECT_EQ(test, entry->actor, 4);
-	/* A non-member does not become the actor, even if it can fence. */
+	/* A non-member does not become the fence actor, even if it can fence. */
 	vcs_fence_list_set_can_fence(list, 9, true);
 	KUNIT_EXPECT_EQ(test, entry->actor, 4);
 }
@@ -456,7 +456,7 @@ static void expect_fenced(struct kunit *test, struct vcs_fence_list *list,
 						      false));
 }
 
-/* S4: a storage-fenced node is not considered powered off. */
+/* A storage-fenced node is not considered powered off (safety.rst, S4). */
 static void storage_fence_is_not_power_off_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Tests pre-quorum fencing: vcs_provider_fence(), by which a node fences on its own.
- */
+/* Tests pre-quorum fencing: vcs_provider_fence(), by which a node fences without quorum. */
 #include <linux/delay.h>
 
 #include "fencing_world.h"
@@ -103,8 +101,8 @@ static void agent_failure_is_reported_to_provider_test(struct kunit *test)
 }
 
 /*
- * S4: a storage fence can restore quorum only in a two-node cluster, and only if the method lets at
- * most one node win a fence race.
+ * A storage fence can restore quorum only in a two-node cluster, and only if the method lets at
+ * most one node win a fence race (safety.rst, S4).
  */
 static void storage_fence_suffices_only_for_two_nodes_test(struct kunit *test)
 {
@@ -139,7 +137,7 @@ static void storage_fence_suffices_only_for_two_nodes_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test,
 			  join_is_blocked(world, 1, 2, true) &&
 			  join_is_blocked(world, 1, 2, false));
-	/* R6: the removed node is considered powered off only once its lease has expired. */
+	/* The removed node counts as powered off only after lease expiry (reserve.rst, R6). */
 	world->fenced = 2;
 	world_install_view(world, N1, VCS_LEAVE_FAILED);
 	msleep(1000);
@@ -161,7 +159,9 @@ static void start_storage_fence(struct world *world, u64 cookie)
 	KUNIT_ASSERT_TRUE(world->test, world_run_until(world, READ_ONCE(node->attempt)));
 }
 
-/* R5: a storage fence is repeated, because the member may have registered its key again. */
+/*
+ * A storage fence is repeated, as the member may have registered its key again (reserve.rst, R5).
+ */
 static void storage_fence_is_repeated_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -176,8 +176,8 @@ static void storage_fence_is_repeated_test(struct kunit *test)
 }
 
 /*
- * R5, R6: once a majority has confirmed a node's membership, any fence of that node that was
- * already running must fail.
+ * Once a majority has confirmed a node's membership, any fence of that node that was already
+ * running must fail (reserve.rst, R5 and R6).
  */
 static void confirmed_membership_fails_running_fence_test(struct kunit *test)
 {
@@ -406,7 +406,7 @@ static void manual_confirm_completes_fence_request_test(struct kunit *test)
 	expect_fence_result(world, 4, 4, false);
 }
 
-/* S3: a manual confirmation applies to one node, one request and one view. */
+/* A manual confirmation applies to one node, one request and one view (safety.rst, S3). */
 static void confirmation_applies_to_one_request_and_view_test(struct kunit *test)
 {
 	struct world *world = test->priv;

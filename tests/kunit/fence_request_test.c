@@ -52,7 +52,7 @@ static void confirm_completes_fence_test(struct kunit *test)
 
 /*
  * A manual confirmation is logged when it is queued, and again if a fence agent completes the fence
- * first.
+ * before the confirmation takes effect.
  */
 static void queued_confirmation_is_logged_test(struct kunit *test)
 {

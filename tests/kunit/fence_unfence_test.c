@@ -57,7 +57,7 @@ static struct vcs_cluster *join_and_unfence(struct kunit *test)
 	return cluster;
 }
 
-/* R1: unfencing starts once the node is a quorate member. Listeners start only after unfencing. */
+/* Unfencing starts once the node is a quorate member; listeners wait for it (reserve.rst, R1). */
 static void start_waits_for_unfence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, "disks=a+b,fence=manual+kunit");
@@ -161,8 +161,8 @@ static void lease_expiry_completes_fence_test(struct kunit *test)
 }
 
 /*
- * R6: the wait for the lease to expire starts when the storage fence completes, because the target
- * can renew its lease until then.
+ * The wait for the lease to expire starts when the storage fence completes, because the target can
+ * renew its lease until then (reserve.rst, R6).
  */
 static void lease_wait_starts_when_storage_fence_completes_test(struct kunit *test)
 {
@@ -194,7 +194,7 @@ static void absent_node_needs_fence_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* R6: a renewed lease runs from the time of the request, however late the reply arrives. */
+/* A renewed lease runs from the time of the request, not of the reply (reserve.rst, R6). */
 static void renewed_lease_starts_at_request_time_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
@@ -213,8 +213,8 @@ static void renewed_lease_starts_at_request_time_test(struct kunit *test)
 }
 
 /*
- * R5: vcs_fence_confirm_membership() does not report a storage fault. The fault is reported only
- * when a lease renewal is requested for an unresponsive disk.
+ * vcs_fence_confirm_membership() does not report a storage fault (reserve.rst, R5). The fault is
+ * reported only when a lease renewal is requested for an unresponsive disk.
  */
 static void membership_check_reports_no_disk_fault_test(struct kunit *test)
 {
@@ -231,8 +231,9 @@ static void membership_check_reports_no_disk_fault_test(struct kunit *test)
 }
 
 /*
- * R5, R6: without quorum, a delivered message neither confirms membership nor renews the lease. The
- * provider may deliver messages in a minority while the majority fences this node.
+ * Without quorum, a delivered message neither confirms membership nor renews the lease
+ * (reserve.rst, R5 and R6). The provider may deliver messages in a minority while the majority
+ * fences this node.
  */
 static void inquorate_node_cannot_renew_lease_test(struct kunit *test)
 {
@@ -263,7 +264,7 @@ static void fence_target_cannot_renew_lease_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* R6: without a lease, a storage-fenced node is never considered powered off. */
+/* Without a lease, a storage-fenced node is never considered powered off (reserve.rst, R6). */
 static void storage_fence_without_lease_stays_pending_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
@@ -274,7 +275,7 @@ static void storage_fence_without_lease_stays_pending_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* R6: a message from an earlier incarnation does not renew the current incarnation's lease. */
+/* A message from an earlier incarnation does not renew the current lease (reserve.rst, R6). */
 static void old_incarnation_cannot_renew_lease_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
@@ -289,7 +290,7 @@ static void old_incarnation_cannot_renew_lease_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* R6: with on_eviction=stop, the fence method is told that it must not reboot the node. */
+/* With on_eviction=stop, the fence method is told not to reboot the node (reserve.rst, R6). */
 static void on_eviction_stop_forbids_reboot_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
@@ -300,7 +301,10 @@ static void on_eviction_stop_forbids_reboot_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* R6: the method must not reboot the node if the joining process lacked permission to reboot. */
+/*
+ * The method must not reboot the node if the joining process lacked permission to reboot
+ * (reserve.rst, R6).
+ */
 static void unprivileged_join_forbids_reboot_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests fencing across several nodes: actor selection and failover, failed attempts, lost messages,
- * state transfer to new members, and joins that must wait for a fence.
+ * Tests fencing across several nodes: choice and replacement of the fence actor, failed attempts,
+ * lost messages, state transfer to new members, and joins that must wait for a fence.
  */
 #include <linux/delay.h>
 
@@ -99,8 +99,8 @@ static void fence_stays_pending_without_agent_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 }
 
-/* A member without a fence agent is not chosen as the actor. */
-static void member_without_agent_is_not_actor_test(struct kunit *test)
+/* A member without a fence agent is not chosen as the fence actor. */
+static void member_without_agent_is_not_fence_actor_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -139,7 +139,7 @@ static void dead_actor_is_replaced_test(struct kunit *test)
 	world_expect_same_fence_lists(world);
 }
 
-/* If an actor starts an attempt and never reports a result, the next member takes over. */
+/* If the fence actor starts an attempt and never reports a result, the next member takes over. */
 static void timed_out_actor_is_replaced_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -156,8 +156,8 @@ static void timed_out_actor_is_replaced_test(struct kunit *test)
 }
 
 /*
- * If the actor's fence daemon exits, another member becomes the actor. The new actor keeps that
- * role when the daemon restarts.
+ * If the fence daemon of the fence actor exits, another member becomes the fence actor. That member
+ * keeps the role when the daemon restarts.
  */
 static void actor_without_daemon_is_replaced_test(struct kunit *test)
 {
@@ -423,7 +423,9 @@ static void pending_fence_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 2, 3, true));
 }
 
-/* G4: if the sender's fence list has overflowed, no member trusts the transferred state. */
+/*
+ * If the sender's fence list overflowed, no member trusts the transferred state (safety.rst, G4).
+ */
 static void overflowed_fence_list_evicts_new_member_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -473,7 +475,7 @@ static void any_fence_attempt_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 5, 4, true));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
 
-	/* Loss of quorum cancels the attempt, although the actor cannot notify the others. */
+	/* Loss of quorum cancels the attempt, although the fence actor cannot announce that. */
 	world_set_quorate(world, false);
 	EXPECT_UNTIL(world, world_node(world, 2)->cancelled == 1);
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 4, true));
@@ -487,7 +489,7 @@ static void any_fence_attempt_blocks_join_test(struct kunit *test)
 	EXPECT_UNTIL(world, fence_is_complete(world, 4));
 }
 
-/* The actor blocks the join until the method has cancelled the attempt. */
+/* The fence actor blocks the target's join until the fence method has cancelled the attempt. */
 static void local_fence_attempt_blocks_join_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -549,7 +551,7 @@ static void prequorum_fence_blocks_join_test(struct kunit *test)
 }
 
 /* A FENCE_BEGIN is ignored if a view has already marked the target as fenced. */
-static void begin_message_for_completed_fence_is_ignored_test(struct kunit *test)
+static void fence_begin_msg_for_completed_fence_is_ignored_test(struct kunit *test)
 {
 	struct vcs_msg begin = {
 		.type = VCS_MSG_FENCE_BEGIN, .nodeid = 3,
@@ -581,7 +583,7 @@ static void begin_message_for_completed_fence_is_ignored_test(struct kunit *test
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 }
 
-/* S4: the fence of a node that was absent at formation does not apply to a later incarnation. */
+/* The fence of a node absent at formation does not cover a later incarnation (safety.rst, S4). */
 static void fence_of_absent_node_omits_later_incarnation_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -724,7 +726,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(unclean_leave_needs_fence_test),
 	KUNIT_CASE(only_agent_success_completes_fence_test),
 	KUNIT_CASE(fence_stays_pending_without_agent_test),
-	KUNIT_CASE(member_without_agent_is_not_actor_test),
+	KUNIT_CASE(member_without_agent_is_not_fence_actor_test),
 	KUNIT_CASE(next_member_retries_failed_attempt_test),
 	KUNIT_CASE(dead_actor_is_replaced_test),
 	KUNIT_CASE(timed_out_actor_is_replaced_test),
@@ -745,7 +747,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(local_fence_attempt_blocks_join_test),
 	KUNIT_CASE(agent_can_extend_fence_timeout_test),
 	KUNIT_CASE(prequorum_fence_blocks_join_test),
-	KUNIT_CASE(begin_message_for_completed_fence_is_ignored_test),
+	KUNIT_CASE(fence_begin_msg_for_completed_fence_is_ignored_test),
 	KUNIT_CASE(fence_of_absent_node_omits_later_incarnation_test),
 	KUNIT_CASE(new_member_gets_earlier_fence_results_test),
 	KUNIT_CASE(node_absent_at_formation_is_fenced_test),

@@ -595,8 +595,8 @@ u32 world_count_log(struct vcs_cluster *cluster, const char *text)
 }
 
 /*
- * Return the actor for @target as seen by the member with the lowest node ID, or 0 if no member can
- * fence.
+ * Return the fence actor for @target as seen by the member with the lowest node ID, or 0 if no
+ * member can fence.
  */
 u32 world_fence_actor(struct world *world, u32 target)
 {

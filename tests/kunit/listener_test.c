@@ -252,7 +252,7 @@ static void listener_blocks_leave_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_CLEAN);
 }
 
-static void evicted_node_is_drained_after_unregister_test(struct kunit *test)
+static void evicted_node_reports_no_listeners_after_unregister_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_join_info info;
@@ -301,7 +301,7 @@ static void only_one_incarnation_may_have_listeners_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, info.drained);
 
 	vcs_unregister_listener(&spy->listener);
-	fake_await_drained(test, cluster);
+	fake_await_no_stateful_listeners(test, cluster);
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(duplicate, 3));
 	vcs_cluster_join_info(duplicate, &info);
 	KUNIT_EXPECT_TRUE(test, info.drained);
@@ -440,7 +440,7 @@ static void self_fence_listener_reboots_evicted_node_test(struct kunit *test)
 }
 
 /* The node does not self-fence without a stateful listener, or after a forced leave. */
-static void no_self_fence_if_idle_or_leave_is_forced_test(struct kunit *test)
+static void no_self_fence_without_stateful_listener_or_after_forced_leave_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -548,7 +548,7 @@ static void stop_timeout_restarts_per_recovery_test(struct kunit *test)
 	start = ktime_get();
 	fake_peer_leave(3, "a");
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
-			"fence required: blocking the recovery of a");
+			"fence required: the target is blocking the recovery of group a");
 	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), start), 2000LL);
 	vcs_unregister_listener(&spy->listener);
 	fake_end_cluster(test, cluster);
@@ -565,7 +565,7 @@ static void stop_timeout_is_suspended_without_quorum_test(struct kunit *test)
 	start = ktime_get();
 	KUNIT_ASSERT_EQ(test, 0, fake_set_quorate(true));
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
-			"fence required: blocking the recovery of a");
+			"fence required: the target is blocking the recovery of group a");
 	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), start), 2000LL);
 	vcs_unregister_listener(&spy->listener);
 	fake_end_cluster(test, cluster);
@@ -577,10 +577,10 @@ static void timeout_fences_each_blocking_member_test(struct kunit *test)
 	struct vcs_cluster *cluster = begin_recovery_with_stuck_peer(test);
 
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
-			"fence required: blocking the recovery of a");
+			"fence required: the target is blocking the recovery of group a");
 	fake_fail_and_publish(test, 2);
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
-			"fence required: blocking the recovery of a");
+			"fence required: the target is blocking the recovery of group a");
 	vcs_unregister_listener(&spy->listener);
 	fake_end_cluster(test, cluster);
 }
@@ -595,13 +595,13 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(ended_is_called_after_running_callback_test),
 	KUNIT_CASE(unregister_in_callback_does_not_deadlock_test),
 	KUNIT_CASE(listener_blocks_leave_test),
-	KUNIT_CASE(evicted_node_is_drained_after_unregister_test),
+	KUNIT_CASE(evicted_node_reports_no_listeners_after_unregister_test),
 	KUNIT_CASE(only_one_incarnation_may_have_listeners_test),
 	KUNIT_CASE(unregister_in_ended_completes_leave_test),
 	KUNIT_CASE(join_failure_after_first_view_evicts_listener_test),
 	KUNIT_CASE(eviction_follows_on_eviction_option_test),
 	KUNIT_CASE(self_fence_listener_reboots_evicted_node_test),
-	KUNIT_CASE(no_self_fence_if_idle_or_leave_is_forced_test),
+	KUNIT_CASE(no_self_fence_without_stateful_listener_or_after_forced_leave_test),
 	KUNIT_CASE(self_fence_needs_cap_sys_boot_and_init_net_test),
 	KUNIT_CASE(stop_timeout_evicts_node_test),
 	KUNIT_CASE(start_timeout_is_only_logged_test),

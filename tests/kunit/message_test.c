@@ -66,7 +66,7 @@ static void group_messages_are_delivered_in_order_test(struct kunit *test)
 	spy_expect(test, a, "");
 }
 
-/* During a recovery, only that recovery's messages are delivered, and all before finish(). */
+/* During a recovery, only that recovery's messages are delivered. They all precede finish(). */
 static void recovery_defers_ordinary_messages_test(struct kunit *test)
 {
 	a->defer_start = true;
@@ -222,7 +222,7 @@ static int deliver_stamped_msg(struct vcs_order_stamp stamp, u8 capable)
 	return vcs_deliver_msg(cluster, &fake.uuid, fake.generation, 2, data, sizeof(data));
 }
 
-/* G7: a node that receives an agreed message twice evicts itself. */
+/* A node that receives an agreed message twice evicts itself (safety.rst, G7). */
 static void duplicate_message_evicts_node_test(struct kunit *test)
 {
 	fake.deliver_twice = true;

@@ -243,7 +243,7 @@ static void check_fence_reply(struct nl *nl, void *data)
 	KUNIT_EXPECT_NOT_NULL(seen.test, nl->attrs[VCS_A_SINCE_MS]);
 }
 
-/* The fence has no actor, because no daemon serves the method "upcall". */
+/* There is no fence actor, because no daemon serves the method "upcall". */
 static void fence_dump_shows_pending_fence_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_FENCE, NULL));

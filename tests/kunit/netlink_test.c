@@ -214,8 +214,8 @@ static bool try_provider_fence(struct kunit *test, u64 incarnation)
 }
 
 /*
- * S3: a manual fence confirmation is dropped when the confirmed node tries to join or becomes
- * reachable again.
+ * A manual fence confirmation is dropped when the confirmed node tries to join or becomes reachable
+ * again (safety.rst, S3).
  */
 static void confirmation_is_dropped_if_node_returns_test(struct kunit *test)
 {
@@ -252,7 +252,7 @@ static void self_fence_is_refused_with_on_eviction_stop_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* R1: an agent's result for an earlier incarnation does not unfence the current incarnation. */
+/* UNFENCE_DONE for another incarnation does not unfence this one (reserve.rst, R1). */
 static void unfence_done_for_old_incarnation_is_refused_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, "unfence_agent=1");

@@ -70,7 +70,9 @@ static struct spy *start_spy_with_peer(struct kunit *test)
 	return a;
 }
 
-/* S1: no member starts before all have stopped, and none finishes before all are done. */
+/*
+ * No member starts before all have stopped, and none finishes before all are done (safety.rst, S1).
+ */
 static void start_and_finish_wait_for_all_members_test(struct kunit *test)
 {
 	struct spy *a = start_spy_alone(test);
@@ -172,7 +174,10 @@ static void superseded_start_cannot_be_completed_test(struct kunit *test)
 	spy_expect(test, a, "finish 2.3;");
 }
 
-/* G5: the changes of an unfinished recovery are reported again, even if some members were done. */
+/*
+ * The changes of an unfinished recovery are reported again, even if some members were done
+ * (safety.rst, G5).
+ */
 static void unfinished_change_is_reported_again_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -277,7 +282,7 @@ static void start_waits_for_quorum_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 +3;");
 }
 
-/* S2: a failed member may still write until it is fenced. */
+/* No listener starts until the failed member has been fenced (safety.rst, S2). */
 static void start_waits_for_fence_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
@@ -303,7 +308,7 @@ static void start_waits_for_fence_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
-/* since_ms restarts when the listener waits for something else, even within the same phase. */
+/* since_ms restarts when the reason for the listener's wait changes, even within a phase. */
 static void new_wait_reason_resets_since_ms_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -324,7 +329,7 @@ static void new_wait_reason_resets_since_ms_test(struct kunit *test)
 	KUNIT_EXPECT_LT(test, info.since_ms, 2 * MSEC_PER_SEC);
 }
 
-/* S2, S5: if a view replaces a node's incarnation, the old incarnation must be fenced as failed. */
+/* An incarnation that a view replaces must be fenced as failed (safety.rst, S2 and S5). */
 static void replaced_incarnation_is_fenced_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -342,8 +347,8 @@ static void replaced_incarnation_is_fenced_test(struct kunit *test)
 }
 
 /*
- * S3: a node is removed from the view while a request to fence it is in flight. The node may still
- * be running, so it must still be fenced.
+ * A node is removed from the view while a request to fence it is in flight. The node may still be
+ * running, so it must still be fenced (safety.rst, S3).
  */
 static void node_removed_during_request_is_still_fenced_test(struct kunit *test)
 {
@@ -358,8 +363,8 @@ static void node_removed_during_request_is_still_fenced_test(struct kunit *test)
 }
 
 /*
- * S4: this group needs a power fence. After a storage fence, the group does not start, either
- * before or after the target is removed from the view.
+ * This group needs a power fence. After a storage fence, the group does not start, either before or
+ * after the target is removed from the view (safety.rst, S4).
  */
 static void storage_fence_does_not_replace_power_fence_test(struct kunit *test)
 {
@@ -395,7 +400,8 @@ static void fenced_member_is_treated_as_failed_test(struct kunit *test)
 }
 
 /*
- * G4: after the fence list has overflowed, the pending fences are unknown, so no listener starts.
+ * After the fence list has overflowed, the pending fences are unknown, so no listener starts
+ * (safety.rst, G4).
  */
 static void fence_list_overflow_blocks_start_test(struct kunit *test)
 {
@@ -483,7 +489,7 @@ static void rejoin_completes_fence_test(struct kunit *test)
 	fake_publish_quorate(test);
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 
-	/* S4: VCS_MEMBER_PREV_FENCED applies only to a node's earlier incarnations. */
+	/* VCS_MEMBER_PREV_FENCED applies only to a node's earlier incarnations (safety.rst, S4). */
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 2, "test"));
 	spy_expect(test, a, "");
 	fake_publish_quorate(test);
@@ -507,7 +513,7 @@ static void start_waits_for_state_transfer_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 -2;finish 3.1;");
 }
 
-/* G4: node 1 sends its state, rejoins, and receives the same messages as if from node 2. */
+/* Node 1 sends its state, rejoins, and receives that state as if from node 2 (safety.rst, G4). */
 static void state_transfer_restores_groups_and_fences_test(struct kunit *test)
 {
 	struct vcs_group *sent = test_alloc(test, sizeof(*sent));
@@ -593,7 +599,7 @@ static struct spy *begin_blocking_start(struct kunit *test, struct completion *g
 	return a;
 }
 
-/* G1: a listener cannot complete a stop before its stop() has been called. */
+/* A listener cannot complete a stop before its stop() has been called (safety.rst, G1). */
 static void stopped_before_stop_callback_is_refused_test(struct kunit *test)
 {
 	struct spy *a = begin_blocking_start(test, &fake.unblock);
@@ -630,7 +636,7 @@ static void withdrawal_waits_for_running_callback_test(struct kunit *test)
 	vcs_unregister_listener(&a->listener);
 }
 
-/* G2: a start() that has not been called yet is cancelled if its preconditions no longer hold. */
+/* A queued start() is cancelled if its preconditions no longer hold (safety.rst, G2). */
 static void expect_start_cancelled(struct kunit *test, struct completion *go, const char *wait_cond)
 {
 	complete_all(go);

@@ -89,7 +89,10 @@ static void stateful_listener_vetoes_suspend_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* S6, S7: a restored VM evicts itself, and reboots unless on_eviction= selects another policy. */
+/*
+ * A restored VM evicts itself, and reboots unless on_eviction= selects another policy (safety.rst,
+ * S6 and S7).
+ */
 static void vm_restore_self_fences_test(struct kunit *test)
 {
 	static const struct {
@@ -112,14 +115,14 @@ static void vm_restore_self_fences_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, self_fence.how, cases[i].how);
 		spy_expect(test, spy, "evicted;");
 		unregister_and_end_cluster(test, cluster);
-		/* The other members would attribute a clean leave to the original VM. */
+		/* The leave must not be clean: the peers would attribute it to the original VM. */
 		KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 	}
 }
 
 /*
- * S7: a node that is restored from a snapshot still has its old caches. It therefore reboots even
- * if it was evicted before the snapshot was taken.
+ * A node that is restored from a snapshot still has its old caches. It therefore reboots even if it
+ * was evicted before the snapshot was taken (safety.rst, S7).
  */
 static void vm_restore_reboots_evicted_node_test(struct kunit *test)
 {

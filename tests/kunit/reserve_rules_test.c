@@ -23,7 +23,7 @@ static void find_node_key_matches_node_and_incarnation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 3, 0), keys[2]);
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 4, 0), 0);
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 4, own, 3, 0), RESERVE_KEY_MULTIPLE);
-	/* R3: the target's earlier key matches too, because it still allows the target to write. */
+	/* The target's earlier key matches too: it still permits writes (reserve.rst, R3). */
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 4, own, 3, 7), RESERVE_KEY_MULTIPLE);
 }
 
@@ -48,8 +48,8 @@ static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 dis
 }
 
 /*
- * R3, R4: the fence skips disk 0. The target's key must be preempted on disk 2 (op->first) before
- * disk 1.
+ * The fence skips disk 0. The target's key must be preempted on disk 2 (op->first) before disk 1
+ * (reserve.rst, R3 and R4).
  */
 static void first_disk_is_preempted_before_others_test(struct kunit *test)
 {
@@ -97,7 +97,7 @@ static void different_target_keys_fail_fence_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 }
 
-/* R2: a missing key does not prove that the target's writes were aborted. */
+/* A missing key does not prove that the target's writes were aborted (reserve.rst, R2). */
 static void lost_preempt_reply_fails_fence_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 1);
@@ -124,8 +124,8 @@ static void surviving_key_is_preempted_again_test(struct kunit *test)
 }
 
 /*
- * R2, R3: a disk was removed between two fence attempts, and a new disk has taken its index. The
- * new disk needs a preempt of its own.
+ * A disk was removed between two fence attempts, and a new disk has taken its index. The new disk
+ * needs a preempt of its own (reserve.rst, R2 and R3).
  */
 static void replacement_disk_needs_own_preempt_test(struct kunit *test)
 {

@@ -318,7 +318,7 @@ static void r3_fence_includes_new_disk_once_activating(struct kunit *test)
 	world.a.abort_ms = 100;
 	EXPECT_FENCE(test, INCARNATION + 1, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_FALSE(test, world.a.keys[PEER]);
-	/* R4: disks are preempted in name order, as on a node that joined with both disks. */
+	/* Disks are preempted in name order, not in the order of addition (reserve.rst, R4). */
 	KUNIT_EXPECT_GE(test, world.b.aborted_ms, world.a.aborted_ms);
 }
 

@@ -70,7 +70,7 @@ struct fake_path {
 	int port;
 	bool in_multipath;	/* multipath holds the path open */
 	bool claimed;		/* the module holds the path open exclusively */
-	bool registered_claimed;	/* @claimed at the last REGISTER */
+	bool registered_claimed;	/* value of @claimed at the last REGISTER */
 	bool released;		/* the module released the path with its key registered */
 	u32 nr_open;
 	struct block_device bdev;

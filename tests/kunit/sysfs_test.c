@@ -188,7 +188,7 @@ static void listener_directory_exists_while_registered_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* Each fence has a directory that shows its state and its actor. */
+/* Each fence has a directory that shows its state and its fence actor. */
 static void fence_directory_shows_state_and_actor_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;

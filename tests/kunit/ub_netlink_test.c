@@ -184,7 +184,7 @@ static void fence_result_is_returned_to_daemon_test(struct kunit *test)
 	/* Incarnation 0 requests a fence of all incarnations of the member. */
 	KUNIT_EXPECT_EQ(test, request_fence(0, 8), 0);
 
-	/* S3: the daemon receives the core's result with the cookie of the matching request. */
+	/* The result reaches the daemon with the cookie of its request (safety.rst, S3). */
 	bridged->provider->ops->fenced(bridged, 8, VCS_FENCE_FAILED);
 	daemon_await_request(test, &one, VCS_UB_CMD_FENCED);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_FENCE_COOKIE], 8);
@@ -201,8 +201,8 @@ static int send_may_join(u32 nodeid, bool prev_fenced)
 }
 
 /*
- * S5: a new incarnation of a member may not join unless the daemon knows that the previous
- * incarnation has ended.
+ * A new incarnation of a member may not join unless the daemon knows that the previous incarnation
+ * has ended (safety.rst, S5).
  */
 static void may_join_refuses_unfenced_member_test(struct kunit *test)
 {
@@ -236,7 +236,7 @@ static void claim_returns_join_info_and_requires_resume_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 }
 
-/* S2, S5, G2: the core gets flags, reasons and quorum exactly as the daemon sent them. */
+/* The daemon's flags, reasons and quorum reach the core unchanged (safety.rst, S2, S5 and G2). */
 static void view_reaches_core_unchanged_test(struct kunit *test)
 {
 	const struct vcs_view *view;

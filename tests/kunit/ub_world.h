@@ -35,7 +35,7 @@ struct daemon {
 	u32 nr_members, state_len;
 	bool out_of_order;	/* a sequence number did not increase */
 	u32 nr_requests, nr_dumped, overruns;
-	u32 owner, pending;	/* from the last GET reply, like @grace_left_ms */
+	u32 owner, pending;	/* these and @grace_left_ms are from the last GET reply */
 	u64 grace_left_ms;
 	u64 attrs[VCS_UB_A_MAX + 1];	/* first 8 bytes of each attribute; 1 for a flag */
 	char extack[128];	/* text of the last extended ack */

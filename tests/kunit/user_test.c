@@ -268,10 +268,7 @@ static void idle_client_does_not_time_out_test(struct kunit *test)
 	expect_trace(test, client, "2:hello;");
 }
 
-/*
- * A stalled client that is clean (has no state to recover) is unregistered, and the node is not
- * evicted.
- */
+/* A stalled client without state to recover is unregistered; the node is not evicted. */
 static void stalled_clean_client_is_unregistered_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(client->cookie, false));
@@ -298,8 +295,11 @@ static void dirty_client_exit_evicts_node_test(struct kunit *test)
 	expect_trace(test, client, SPY_ENDED(ECONNABORTED));
 }
 
-/* S5: after a forced leave abandons a listener, the incarnation is not reported as drained. */
-static void abandoned_listener_is_not_reported_as_drained_test(struct kunit *test)
+/*
+ * After a forced leave abandons a listener, the join information does not report that this
+ * incarnation has stopped all I/O (safety.rst, S5).
+ */
+static void abandoned_listener_io_is_not_reported_as_stopped_test(struct kunit *test)
 {
 	struct vcs_join_info info;
 
@@ -412,7 +412,7 @@ static void failed_first_start_withdraws_client_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, client_join(test, client, true));
 	expect_trace(test, client, "start 2.6;" SPY_ENDED(EIO));
 	client_close(client);
-	fake_await_drained(test, cluster);
+	fake_await_no_stateful_listeners(test, cluster);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 }
 
@@ -461,7 +461,7 @@ static void exit_of_unstarted_client_does_not_evict_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, client_join(test, client, true));
 	expect_waiting(test, "quorum");
 	client_close(client);
-	fake_await_drained(test, cluster);
+	fake_await_no_stateful_listeners(test, cluster);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 }
 
@@ -493,7 +493,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(failed_later_start_evicts_node_test),
 	KUNIT_CASE(rejected_listener_pins_core_module_test),
 	KUNIT_CASE(dirty_client_exit_evicts_node_test),
-	KUNIT_CASE(abandoned_listener_is_not_reported_as_drained_test),
+	KUNIT_CASE(abandoned_listener_io_is_not_reported_as_stopped_test),
 	KUNIT_CASE(new_client_takes_over_listener_test),
 	KUNIT_CASE(new_client_gets_no_stale_finish_test),
 	KUNIT_CASE(ack_of_superseded_message_keeps_next_message_test),

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The seed driver: command line, one child process for each seed or scripted
- * case, failure reports and coverage counters. tests/model/conftest.py reads
- * the "ok" and "not ok" lines of --cases.
+ * The seed driver: command line, one child process for each seed or scripted case, failure reports
+ * and coverage counters. tests/model/program.py reads the "ok" and "not ok" lines of --cases.
  */
 #include <getopt.h>
 #include <inttypes.h>

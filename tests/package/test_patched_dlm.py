@@ -76,7 +76,7 @@ class Kernel:
             f'printf "#!/bin/sh\\ndepmod {release}\\n" >DEBIAN/postinst; chmod 755 DEBIAN/postinst')
 
     def build_stub_source(self, version):
-        """Build a stub kernel source package with only the DLM of the build machine's source."""
+        """Build a stub kernel source package that contains only the build machine's DLM source."""
         tarball = f'tmp/{self.source}.tar.xz'
         support.run('tar', '-cJf', self.machine.root / tarball, f'--transform=s,^,{self.source}/,',
                     '-C', support.run(support.SCRIPTS / 'kernel-source'),

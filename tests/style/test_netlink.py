@@ -51,7 +51,7 @@ def test_generated_code_is_current(tree=TOP):
 
 
 def test_generated_client_compiles(tmp_path, tree=TOP):
-    """The kernel's generator makes a C client that compiles against our header."""
+    """The C client from the kernel's YNL generator compiles against the project's UAPI header."""
     source = find_or_fetch_ynl()
     # The generator looks for its schemas and MAINTAINERS in a specification's parent directories.
     (tmp_path / 'MAINTAINERS').touch()

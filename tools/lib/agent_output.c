@@ -108,7 +108,7 @@ static bool is_error_line(const char *line)
 	};
 	size_t i;
 
-	/* Ignore this generic line, which the ClusterLabs agents print for every failure. */
+	/* Ignore this line: the ClusterLabs agents print it whatever the cause of the failure. */
 	if (strstr(line, "Unable to obtain correct plug status"))
 		return false;
 	for (i = 0; i < sizeof(keywords) / sizeof(*keywords); i++)
@@ -260,8 +260,8 @@ static int base64_value(char c)
 
 /*
  * Returns the length of the base64-encoded @secret at the start of @text, or 0. In a string such as
- * "user:password", the secret may begin inside a base64 character. The first @shift bits of the
- * secret are therefore skipped. An incomplete last character is not counted either.
+ * "user:password", the secret may begin inside a base64 character. The match therefore skips the
+ * first @shift bits of the secret, and any last bits that do not fill a base64 character.
  */
 static size_t match_base64_secret(const char *text, const char *secret, size_t shift)
 {

@@ -3,10 +3,9 @@
  * The bootstrap record, /var/lib/vcs/NAME.bootstrapped, lists the nodes of a cluster and this
  * host's boot ID. It is written the first time that all nodes are members at once.
  *
- * The record is used to detect a nodelist that was shortened or renumbered by hand. A node that is
- * missing from the nodelist is not fenced, so that node could run a second cluster on the same
- * disks. Votes are not stored, because an absent node in the nodelist is fenced regardless of its
- * votes.
+ * The record is used to detect a nodelist that was shortened or renumbered by hand. A node that was
+ * deleted from the nodelist is never fenced, so it could run a second cluster on the same disks.
+ * Votes are not stored, because a listed node is fenced regardless of its votes.
  */
 #ifndef LIB_BOOTSTRAP_RECORD_H
 #define LIB_BOOTSTRAP_RECORD_H

@@ -34,9 +34,9 @@ void daemon_init(const char *name, bool foreground)
 }
 
 /*
- * Sets nice -20, the priority of the workqueues of vcs.ko. A real-time policy is avoided, because
- * real-time throttling lets normal tasks run while other real-time tasks starve the daemon. The
- * systemd watchdog and the kernel's callback timeout would then expire.
+ * Sets nice -20, the priority of the workqueues of vcs.ko. Do not use a real-time policy. Busy
+ * real-time tasks could starve a real-time daemon until the systemd watchdog and the kernel's
+ * callback timeout expired, whereas real-time throttling reserves CPU time for normal tasks.
  */
 static bool raise_priority(void)
 {
@@ -120,8 +120,8 @@ static int systemd_notify_socket_open(void)
 /*
  * Sends the keep-alive message without sd_notify(), for two reasons. sd_notify() blocks if systemd
  * stalls and the socket's queue fills up, which would halt locking and recovery. sd_notify() also
- * looks up the socket path on each call, and so fails once /run has been emptied. systemd would
- * then kill the daemon.
+ * looks up the socket path on each call, and so fails if the socket file in /run has been deleted.
+ * systemd would then kill the daemon.
  */
 void notify_systemd_watchdog(uint64_t now_ms)
 {

@@ -2,7 +2,7 @@
 /*
  * Records the nodes that "vcsctl fence confirm" or "vcsctl node remove --powered-off" has declared
  * powered off, so that vcs-fenced does not power them on again after a fence with action=reboot. A
- * record is an empty file. vcs-fenced removes the file when the node is a member again.
+ * record is an empty file. vcs-fenced removes the file when the node rejoins.
  */
 #include <limits.h>
 #include <stdio.h>

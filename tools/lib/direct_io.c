@@ -6,7 +6,7 @@
 #include "dlm_group.h"
 #include "group_members.h"
 
-/* The stock DLM and patch level 1 lack part of the fix; see kernel-patches.rst. */
+/* The first version of the patched DLM that makes direct I/O safe; see kernel-patches.rst. */
 #define FIXED_PATCH_LEVEL	2
 
 bool dlm_version_has_direct_io_fix(const char *version)

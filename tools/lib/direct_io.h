@@ -29,7 +29,7 @@ enum {
 
 /* A snapshot of the group memberships that affect direct I/O. Initialize it with zeros. */
 struct direct_io_state {
-	uint32_t claimant;	/* a member of DIRECT_IO_GROUP, or 0 */
+	uint32_t claimant;	/* ID of any node in DIRECT_IO_GROUP, or 0 */
 	bool overflow;		/* @nodes was too small to hold all nodes */
 	size_t nr_nodes;
 	struct direct_io_node {

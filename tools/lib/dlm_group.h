@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Naming of the cluster groups that vcs-dlmd joins: the health group, and one per lockspace. */
+/* Names of the groups that vcs-dlmd joins: one shared "health" group, and one per lockspace. */
 #ifndef LIB_DLM_GROUP_H
 #define LIB_DLM_GROUP_H
 

@@ -26,7 +26,7 @@
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits for a killed agent, which may be in uninterruptible sleep. */
 #define ABORT_MS	1000
-/* The daemon abandons at most this many unkillable agents, because each one uses memory. */
+/* Maximum number of unkillable agents that the daemon stops waiting for; each one uses memory. */
 #define ABANDONED_MAX	16
 
 struct agent {
@@ -106,8 +106,8 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 		dprintf(2, "refusing to run: %s\n", reason);
 	} else {
 		/*
-		 * Run the agent at high priority, because recovery waits for it. After a failed
-		 * run, use normal priority, because constant retries could starve corosync.
+		 * Run the agent at high priority, because recovery waits for it. If the previous
+		 * agent failed, use normal priority: constant retries could starve corosync.
 		 */
 		setpriority(PRIO_PROCESS, 0, last_failed || agent->background ? 0 : PRIO_MIN);
 		execv(device->agent, argv);

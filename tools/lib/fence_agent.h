@@ -20,7 +20,7 @@ struct agent_output {
 };
 
 void agent_output_append(struct agent_output *output, const char *data, size_t len);
-/* Converts the collected output to printable lines without secrets, timestamps or empty lines. */
+/* Splits the output into printable lines. Masks secrets, and drops timestamps and empty lines. */
 void agent_output_sanitize(struct agent_output *output, const struct device *device);
 /* Joins the most relevant lines of sanitized output into one line of at most @size bytes. */
 void agent_output_summarize(const struct agent_output *output, char *line, size_t size);
@@ -51,8 +51,9 @@ struct agent_result {
 /* Formats a result, for example "exit 1: Connection timed out". Returns @buf. */
 const char *agent_describe_result(const struct agent_result *result, char *buf, size_t len);
 /*
- * Returns a version of @device with the agent's verbose options set, stored in @copy if needed.
- * Used to retry a failed run, because most agents explain a failure only in verbose mode.
+ * Returns @copy, filled in with @device plus the agent's verbose options. Returns @device itself if
+ * it already has a verbose option, or has no room for more options. Used to retry a failed run,
+ * because most agents explain a failure only in verbose mode.
  */
 const struct device *device_with_verbose_options(const struct device *device, struct device *copy);
 

@@ -118,7 +118,7 @@ uint64_t device_digest(const struct device *device)
 	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
-	/* Hash the type too, so that changing the type invalidates a passed fence test. */
+	/* Hash the type (power or storage), so that changing it invalidates a passed fence test. */
 	if (device->storage)
 		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
@@ -394,7 +394,7 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 				       "%s does not power off the node: set type = storage",
 				       agent_basename(device));
 	inherit_common_settings(device, &builtin);
-	/* Node ID 0 stands for the [default] section, which never has a plug. */
+	/* Skip the check for [default] (node ID 0), which never has a plug. */
 	if (nodeid && plug_is_missing_for_node(device, section, config))
 		return set_build_error(error, device->line,
 				       "[node %u] has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
@@ -620,7 +620,7 @@ struct walk {
 	int links;
 };
 
-/* Returns an error message if other users could modify the file. Accepts sticky directories. */
+/* Returns an error message if other users could modify the file. A sticky directory is safe. */
 static const char *check_owner_and_mode(const struct stat *st)
 {
 	if (st->st_uid && st->st_uid != geteuid())

@@ -99,13 +99,14 @@ bool config_serves_cluster(const struct config *config, const char *cluster);
 const struct section *config_find_section(const struct config *config,
 					  const char *cluster, uint32_t nodeid);
 /*
- * Returns true if fence.conf declares the node a witness. A witness needs no fence device. A
- * witness is never assumed to be fenced, so a wrong setting cannot cause a split brain.
+ * Returns true if fence.conf declares the node a witness. A witness needs no fence device.
+ * Declaring the wrong node a witness cannot cause a split brain, because VCS never assumes that a
+ * witness has been fenced.
  */
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
 /*
- * Returns true if the nodelist carries fence.conf changes that are newer than nodelist version
- * @stored_version. For the format of @user_data, see vcsctl/nodelist/nodelist.h.
+ * Returns true if fence.conf was updated by a nodelist whose config_version is above
+ * @stored_version. @user_data is the current nodelist's user data; see vcsctl/nodelist/nodelist.h.
  */
 bool fence_conf_changed_since_version(json_t *user_data, int64_t stored_version);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */
@@ -118,7 +119,7 @@ void target_free(struct target *target);
  * redundant power supplies are all off at once, and recovery does not wait for the power-on.
  */
 const char *target_fence_action(const struct target *target, size_t device);
-/* Returns true if @option is a secret other than "key", which holds a SCSI reservation key. */
+/* Returns true if @option is secret. Excludes the option "key", which is a SCSI reservation key. */
 bool option_is_password(const struct option_pair *option);
 /* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
 bool have_same_agent_and_options(const struct device *a, const struct device *b);

@@ -4,13 +4,13 @@
  * was running. Such a device is distrusted (safety.rst, S10).
  *
  * A distrust record is a symlink, because a symlink is created atomically. The symlink's target is
- * the node's incarnation number or, if a fence test created the record, the start time of that
- * test. The symlink's name identifies the node and the device, so changing the agent, address or
- * plug in fence.conf invalidates the record.
+ * the record's ID: the node's incarnation number or, if a fence test created the record, the start
+ * time of that test. The symlink's name identifies the node and the device, so changing the agent,
+ * address or plug in fence.conf invalidates the record.
  *
- * A successful fence test creates a clearance: an empty file that cancels the distrust record
- * with a given incarnation number. The test powers the node off, so any later distrust record has
- * a different number and remains valid.
+ * A successful fence test creates a clearance: an empty file that cancels the distrust record with
+ * a given ID. A clearance cannot cancel a later record, because the test powers the node off, and
+ * the node gets a new incarnation number when it rejoins.
  */
 #include <err.h>
 #include <glob.h>
@@ -51,7 +51,7 @@ static void format_clearance_path(char *path, const char *directory, const char 
 		 device_address_digest(device), incarnation);
 }
 
-/* Returns the list link to the device's in-memory record. The link is NULL if there is none. */
+/* Returns the address of the list pointer to the device's record, or of the list's final NULL. */
 static struct unsaved_record **find_in_memory_record(const char *cluster, uint32_t nodeid,
 						     const struct device *device)
 {

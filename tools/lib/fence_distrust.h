@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Tracks distrusted fence devices: those that seem to control the wrong host (safety.rst, S10). */
+/* A distrusted fence device is one that seems to control the wrong host (safety.rst, S10). */
 #ifndef LIB_FENCE_DISTRUST_H
 #define LIB_FENCE_DISTRUST_H
 

@@ -11,7 +11,7 @@
 
 #define STATUS_OFF	"ok, the node is OFF"
 #define PARALLEL_MAX	8	/* maximum number of concurrent agents, to limit memory use */
-#define POWER_LOSS_DETECT_MS	5000	/* time for the cluster to notice a power loss */
+#define POWER_LOSS_DETECT_MS	5000	/* time for a powered-off member to become suspect */
 
 #define WRONG_KEY_MISSING \
 	"WRONG: reports OFF, but the node is reachable: its reservation key is missing"

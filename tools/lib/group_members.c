@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Queries the core for the members of all groups. */
+/* Queries the vcs module for the members of all groups. */
 #include <stdio.h>
 #include "group_members.h"
 

@@ -92,8 +92,8 @@ static struct node_links *cluster_links_add(struct cluster_links *links)
 }
 
 /*
- * A removed node (a tombstone) gets an empty entry, so that the other nodes keep their positions in
- * cluster_links.nodes.
+ * A node that was removed from the nodelist (a tombstone) gets an empty entry, so that the other
+ * nodes keep their positions in cluster_links.nodes.
  */
 static void parse_node(const struct vcs_message *message, void *arg)
 {

@@ -10,7 +10,7 @@
 #include "clock.h"
 #include "loop.h"
 
-/* With the default accuracy, each timer could delay a fence by 250 ms. */
+/* With sd-event's default accuracy, each timer could delay a fence by 250 ms. */
 #define ACCURACY_US	1
 
 struct loop {

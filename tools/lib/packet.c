@@ -21,7 +21,7 @@ struct program {
 };
 
 /*
- * Appends BPF code that compares the word at @offset with @value, and may drop the packet.
+ * Appends BPF code that compares the 32-bit word at @offset with @value.
  *
  * @equal: if true, drop the packet on a mismatch; if false, drop it on a match.
  */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The directories in which this host records distrusted devices and nodes declared off. */
+/* The directories in which this host records distrusted fence devices and powered-off nodes. */
 #ifndef LIB_RECORD_DIRS_H
 #define LIB_RECORD_DIRS_H
 

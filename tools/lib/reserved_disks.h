@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Reservation fencing revokes access only to the disks in the cluster's disk list, so a filesystem
- * must not use any other disk (reserve.rst, R1). A node with an empty disk list may use any
- * unreserved disk. Such a node has no reservation key, so it could not write to a reserved disk.
+ * must not use any other disk (reserve.rst, R1). A node with an empty disk list may use only disks
+ * that have no persistent reservation, because that node has no reservation key and so cannot write
+ * to a reserved disk.
  */
 #ifndef LIB_RESERVED_DISKS_H
 #define LIB_RESERVED_DISKS_H

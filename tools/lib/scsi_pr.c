@@ -21,7 +21,7 @@
 #define ASC_LU_NOT_SUPPORTED	0x25
 #define ASC_NO_RESOURCES	0x55
 #define UNIT_ATTENTIONS_MAX	8
-/* Response codes from this value on have descriptor format, SPC-4 4.5.1. */
+/* Sense data with this response code or a higher one is in descriptor format (SPC-4 4.5.1). */
 #define SENSE_DESCRIPTOR	0x72
 
 static int sense_key(const uint8_t *sense)

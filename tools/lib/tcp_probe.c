@@ -27,7 +27,7 @@
 #define LOSS_PROBES	64	/* number of probes; one bit each in prober.replies */
 #define LOSS_PORT	(1024 - LOSS_PROBES)
 #define LOSS_WAIT_MS	5	/* timeout for the replies to one probe */
-#define LOSS_SILENT	16	/* stop waiting for a silent node after this many probes */
+#define LOSS_SILENT	16	/* unanswered probes before a node is no longer awaited */
 
 /* Each probe size has its own source port, so a reply shows which size got through. */
 enum { SMALL, FULL, SIZES };
@@ -239,7 +239,7 @@ static int bind_source_port(struct prober *prober, int size)
 	return 0;
 }
 
-/* Accepts only packets to two local port ranges: @count ports each, at @first and at @second. */
+/* Accepts only packets to two ranges of @count local ports, which start at @first and @second. */
 static int attach_port_filter(const struct prober *prober, uint16_t first, uint16_t second,
 			      uint16_t count)
 {

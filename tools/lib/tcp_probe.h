@@ -41,9 +41,9 @@ bool ip_address_equal(const struct sockaddr_storage *a, const struct sockaddr_st
 int tcp_probe_reachability(const struct sockaddr_storage *from, struct reach_node *nodes,
 			   size_t nr, unsigned int ms);
 /*
- * Measure the packet loss to each node, whether or not its DLM listens. This takes 64 round trips
- * if nothing is lost, and otherwise up to 0.3 s plus @late_ms, the time allowed for late replies.
- * The loss is unknown if there is no reply at all, or if the probes cannot be sent.
+ * Measure the packet loss to each node, whether or not its DLM listens. The call takes 64 round
+ * trips if no packet is lost, and otherwise up to 0.3 s plus @late_ms, the time allowed for late
+ * replies. The loss is unknown if there is no reply at all, or if the probes cannot be sent.
  */
 void tcp_probe_packet_loss(const struct sockaddr_storage *from, struct reach_node *nodes,
 			   size_t nr, unsigned int late_ms);

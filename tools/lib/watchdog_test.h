@@ -11,8 +11,8 @@
 #include "record_dirs.h"
 
 /*
- * The other nodes assume that the watchdog has reset the node within this time. The value equals
- * RESERVE_OFF_MS - RESERVE_FRESH_MS in lease.h.
+ * The other nodes assume that the watchdog resets the node within this time of the last ping. The
+ * value equals RESERVE_OFF_MS - RESERVE_FRESH_MS in lease.h.
  */
 #define WATCHDOG_LIMIT_MS	((VCS_RESERVE_WATCHDOG_S + 1) * 1000)
 /* After this time, vcs-watchdogd stops waiting for the watchdog, and reboots the node itself. */

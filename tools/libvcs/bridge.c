@@ -3,8 +3,8 @@
  * struct vcs_bridge: the provider daemon's interface to vcs_userbridge.
  *
  * A request from the kernel can arrive while the library is reading the reply to a call. The daemon
- * does not expect callbacks during a call, so the request is queued. The socket is then no longer
- * readable, so an eventfd wakes the daemon's poll() instead.
+ * does not expect callbacks during a call, so the request is queued. A queued request does not make
+ * the socket readable, so an eventfd wakes the daemon's poll() instead.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -58,7 +58,7 @@ static bool request_parse(struct vcsi_request *request, struct nlattr **attrs)
 	}
 }
 
-/* Queue a request from the kernel, unless its cookie predates the last vcs_bridge_claim(). */
+/* Queue a request from the kernel, unless it was sent before the last vcs_bridge_claim(). */
 static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[VCS_UB_A_MAX + 1];

@@ -29,7 +29,7 @@ struct vcs_bridge {
 	struct vcs_bridge_ops ops;
 	void *arg;
 	char cluster[VCS_NAME_MAX + 1];
-	uint64_t cookie;	/* ownership cookie; 0 if not the owner */
+	uint64_t cookie;	/* from vcs_bridge_claim(); 0 if this handle is not the owner */
 	uint64_t generation;	/* generation of the last view that the kernel accepted */
 	bool dispatching;
 

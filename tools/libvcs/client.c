@@ -226,7 +226,7 @@ int vcs_client_subscribe(struct vcs_client *client, const char *group)
 		vcsi_grow_rcvbuf(&client->events, false);
 		client->subscribed = true;
 	}
-	/* Reuse the known family ID, because a lookup on this socket would drop unread events. */
+	/* Copy the family ID, because a lookup on the event socket would drop unread events. */
 	client->events.family = client->calls.family;
 	return client_copy_event_error(client, vcsi_join_group(&client->events, group,
 							       client->calls.group_id));

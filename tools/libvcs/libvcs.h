@@ -126,7 +126,7 @@ struct vcs_bridge_departed {
  * @nr_departed: number of entries in @departed
  * @departed: the nodes that have left, as in &vcs_view_update.departed
  * @nr_fenced: number of entries in @fenced
- * @fenced: sorted IDs of nodes fenced by vcs_bridge_fence()
+ * @fenced: sorted IDs of the nodes that were fenced with vcs_bridge_fence()
  */
 struct vcs_bridge_view {
 	uint8_t uuid[VCS_UUID_LEN];
@@ -145,7 +145,7 @@ struct vcs_bridge_view {
  * struct vcs_bridge_snapshot - the kernel's state, as returned by vcs_bridge_claim()
  * @incarnation: current incarnation of the local node
  * @load_id: random ID generated when vcs.ko was loaded; 0 if unknown
- * @prev_incarnations: this node's earlier incarnations since boot
+ * @prev_incarnations: up to two earlier incarnations of this node since boot
  * @machine_id: identifies the host; all zeroes if unknown
  * @grace_ms: time for which a suspended cluster keeps quorum
  * @drained: the listeners of this node's earlier incarnations have stopped all I/O
@@ -236,11 +236,11 @@ struct vcs_bridge_info {
  *        with vcs_bridge_join_failed(). @options holds the join options meant for the daemon.
  * @leave: Leave the cluster, notifying the other nodes unless @how is VCS_UB_HOW_FAIL. Reply with
  *         vcs_bridge_result(); the kernel waits less than two seconds for the reply.
- * @submit: Deliver @data to all members in the agreed order, either within @generation or not at
- *          all. Reply with vcs_bridge_deliver(). The library drops requests that a newer view has
- *          made stale. A leave also cancels the request: vcs_bridge_deliver() then returns -ESTALE,
- *          -ESHUTDOWN or -ENOENT, which the daemon should ignore.
- * @fenced: Receives the result of a vcs_bridge_fence() call by this owner or a previous owner.
+ * @submit: Deliver @data to all members in the agreed order, either in the view with @generation or
+ *          not at all. Reply with vcs_bridge_deliver(). The library drops requests that a newer
+ *          view has made stale. A leave also cancels the request: vcs_bridge_deliver() then returns
+ *          -ESTALE, -ESHUTDOWN or -ENOENT, which the daemon should ignore.
+ * @fenced: Receives the result of a vcs_bridge_fence() call by this daemon or a previous one.
  *          Record the result, then reply with vcs_bridge_result(). May be NULL if
  *          vcs_bridge_fence() is never used.
  *
@@ -429,7 +429,7 @@ int vcs_bridge_result(struct vcs_bridge *bridge, uint64_t seq);
  * @incarnation: incarnation of a member that is to be removed; or 0 for every incarnation that
  *               started before this call, member or not
  * @fence_cookie: identifies the request; must differ from that of every fence in progress
- * @delay_ms: time to wait before fencing, so that the target wins a fence race; or 0
+ * @delay_ms: fence delay, which lets the target win if both nodes try to fence each other; or 0
  *
  * The fenced() callback reports the result once. A view that relies on a successful fence must list
  * the node in &vcs_bridge_view.fenced.
@@ -673,7 +673,7 @@ int vcs_client_open(struct vcs_client **client, struct vcs_error *e);
  * vcs_client_close() - release a client handle
  * @client: client handle, or NULL
  *
- * Fence requests that the client accepted but did not complete are reassigned.
+ * The kernel reassigns any fence request that the client accepted but did not complete.
  *
  * Context: Must not be called from a callback.
  */
@@ -798,8 +798,8 @@ int vcs_client_fd(const struct vcs_client *client);
  *      may call any function on @client except vcs_client_dispatch() and vcs_client_close().
  * @arg: passed to @fn
  *
- * Return: 0; -ENOBUFS if notifications were lost (dump the state to resync, because the gap can be
- * before or after the delivered notifications); -EDEADLK if called from a callback; -ENOTCONN if
+ * Return: 0; -ENOBUFS if notifications were lost (dump the state to resync: the lost notifications
+ * may be older or newer than the delivered ones); -EDEADLK if called from a callback; -ENOTCONN if
  * the client has not subscribed.
  */
 int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg);
@@ -811,7 +811,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
  * @incarnation: incarnation of the target node
  * @nodeid: ID of the target node
  * @timeout_ms: time left to report the result
- * @delay_ms: wait before fencing, so the target wins a fence race
+ * @delay_ms: time to wait before fencing, which lets the target win a fence race
  * @need_power_off: storage fencing is not sufficient
  * @cluster: cluster name
  * @reason: why the node must be fenced
@@ -887,10 +887,11 @@ int vcs_client_fence_done(struct vcs_client *client,
 /**
  * DOC: Listeners: the API for user-space consumers
  *
- * Clients that register a listener with the same name, one on each node, form a group. Whenever a
- * member joins, leaves or fails, the group goes through a recovery: all members stop; once every
- * failed node is fenced, all members start; and when all are done, the recovery finishes. The names
- * and rules are those of the kernel's consumer API; see Documentation/api/consumer.rst.
+ * Processes ("clients") that register a listener with the same name, one per node, form a group.
+ * Whenever a member joins, leaves or fails, the group goes through a recovery: all members stop;
+ * once every failed node is fenced, all members start; and when all are done, the recovery
+ * finishes. The names and rules are those of the kernel's consumer API; see
+ * Documentation/api/consumer.rst.
  *
  * The differences from the kernel's API are:
  *
@@ -902,7 +903,7 @@ int vcs_client_fence_done(struct vcs_client *client,
  *   events.
  * - If the local node already knows that the group will reject the listener,
  *   vcs_register_listener() fails and ended() is not called.
- * - A listener outlives its client, and the client is subject to a timeout; see
+ * - A listener stays registered after its process exits, and a hung process times out; see
  *   vcs_register_listener(), vcs_listener_set_dirty() and vcs_listener_last_change().
  * - There are no observers: subscribe to events with a struct vcs_client instead.
  * - struct vcs_change has no uuid: read it from the view, where it is a plain array. struct
@@ -994,7 +995,7 @@ struct vcs_group_member {
 /**
  * struct vcs_change - the membership change passed to start()
  * @id: identifies this recovery to vcs_listener_done() and vcs_listener_send()
- * @first: no recovery has finished yet, so the resource's previous users are unknown
+ * @first: the group has not finished a recovery yet, so the resource's previous users are unknown
  * @members: the group's members, sorted by node ID
  * @local: the local node's entry in @members
  * @left: members that unregistered cleanly and left nothing to recover
@@ -1059,9 +1060,9 @@ struct vcs_listener_ops {
  * struct vcs_listener_options - options for vcs_register_listener()
  * @size: ``sizeof(struct vcs_listener_options)``
  * @level: groups at lower levels recover first
- * @storage_fence_ok: members share only storage, so storage fencing is enough
+ * @storage_fence_ok: the members share nothing but storage, so storage fencing is sufficient
  * @timeout_ms: client timeout, at least 1000; 0 for the default of 10 s
- * @start_clean: the member is clean until it calls vcs_listener_set_dirty()
+ * @start_clean: the member holds no shared resource until it calls vcs_listener_set_dirty()
  * @self_fence: reboot the node when it is evicted. Set this option if the client cannot keep the
  *              resource, such as a mounted GFS2, from writing back cached data.
  *
@@ -1091,8 +1092,8 @@ struct vcs_listener_options {
  * A shared resource, such as a mount or an IP address, can outlive the client. If the client exits
  * without vcs_unregister_listener(), the kernel therefore keeps the listener. A new client must
  * register the same name within the client timeout; that client's first callback is stop(). If no
- * client does, this node leaves the cluster as failed and is fenced, unless the member was clean or
- * had never been started.
+ * client does, this node leaves the cluster as failed and is fenced, unless the member was clean
+ * (see vcs_listener_set_dirty()) or had never been started.
  *
  * A hung client blocks the whole group, so a client that has a callback pending and sends nothing
  * for the client timeout is treated as having exited. A callback must defer slow work, or show
@@ -1211,10 +1212,10 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * of recovery @id, or possibly dropped if the recovery is aborted. Use such messages to transfer
  * state to new members.
  *
- * Return: 0; -EAGAIN if eight messages are in flight, counting those inside and outside of a
- * recovery separately (retry after one is delivered); -ESTALE if the start with @id is no longer in
- * progress; -ENOTCONN if this node is not a member, or the listener has withdrawn or ended; -EINVAL
- * if @len is out of range.
+ * Return: 0; -EAGAIN if eight messages of the same kind (with or without a recovery ID) are in
+ * flight (retry after one is delivered); -ESTALE if the start with @id is no longer in progress;
+ * -ENOTCONN if this node is not a member, or the listener has withdrawn or ended; -EINVAL if @len
+ * is out of range.
  */
 int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
 		      size_t len);
@@ -1224,8 +1225,9 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * @listener: listener handle
  * @dirty: set before acquiring the first resource; clear after releasing the last one
  *
- * A clean client may exit at any time: no new client has to take over, and the node is not fenced.
- * Without &vcs_listener_options.start_clean, a member is dirty from its first start().
+ * If the member is clean (not dirty), its client may exit at any time: no new client has to take
+ * over, and the node is not fenced. Without &vcs_listener_options.start_clean, a member is dirty
+ * from its first start().
  *
  * Return: 0 or one of the common errors.
  */

@@ -455,9 +455,9 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 	listener->dispatching = true;
 	do {
 		/*
-		 * Resend a failed completion before fetching the next callback. The kernel stops
-		 * repeating its notification after a fetch, so nothing would wake the client to
-		 * retry the completion later.
+		 * Resend a failed completion before fetching the next callback. The kernel repeats
+		 * its notification only until a fetch, so a completion that failed again after the
+		 * fetch would never be retried.
 		 */
 		ret = listener_retry_completion(listener);
 		if (!ret)

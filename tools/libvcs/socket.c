@@ -4,8 +4,9 @@
  * receive, because it allocates memory for every message.
  *
  * The kernel processes a request inside send(). When send() returns, the reply or the first part of
- * a dump is already queued, and each further part is generated when the previous one is read. So
- * the library never waits: if the socket is empty before the reply is complete, the reply was lost.
+ * a dump is already queued, and each further part is generated when the previous one is read. The
+ * library therefore never waits: if the socket is empty before the reply is complete, the reply was
+ * lost.
  */
 #include <errno.h>
 #include <linux/genetlink.h>

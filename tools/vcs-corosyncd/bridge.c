@@ -155,7 +155,7 @@ void node_publish_view(struct node *node, const struct cman_view *from)
 	node_log(node, "view %llu: %u members", node->generation, from->nr_members);
 }
 
-/* Dequeue the oldest submit request and return its seq. Returns 0 if @from is another node. */
+/* If @from is this node, dequeue the oldest submit request and return its seq; else return 0. */
 static u64 dequeue_msg_if_local(struct node *node, u32 from)
 {
 	u64 seq = node_get_submit_request(node, 0)->seq;
@@ -208,7 +208,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
  * Set up batching: before the next decision, the leader waits for messages from the nodes that had
  * a message in the last decision. These nodes usually send another message, which takes one token
  * rotation to arrive. Without the wait, the leader would decide its own messages first and need a
- * second decision. The wait is limited to the duration of the last decision.
+ * second decision. The wait is no longer than the last decision took.
  */
 static void node_set_batch_wait(struct node *node)
 {

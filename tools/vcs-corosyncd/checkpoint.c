@@ -58,8 +58,8 @@ bool node_store_checkpoint(struct node *node, u64 position)
 		return false;
 	}
 	/*
-	 * Callers send no packet if the store fails, so the peers never see protocol state that a
-	 * restarted daemon would not have.
+	 * If the store fails, callers send no packet. The peers thus never see protocol state that
+	 * a daemon restart would lose.
 	 */
 	return node_check_bridge_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
 							       w.len + len), "STORE") &&

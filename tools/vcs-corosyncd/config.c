@@ -180,7 +180,7 @@ bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelis
 			index = next->nr++;
 		next->node[index] = conf->nodes.node[i];
 	}
-	/* Enable two_node only once all removed nodes have left and need no fence (tombstones). */
+	/* Enable two_node only once all removed nodes are tombstones (gone, no fence pending). */
 	next->two_node = conf->two_node &&
 			 cman_configured_nodes(next) == cman_nodes_eligible_to_join(next);
 	return true;

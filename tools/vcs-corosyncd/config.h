@@ -8,7 +8,7 @@
 /* The heartbeat interval, and the number of missed heartbeats after which a node is dead. */
 #define HEARTBEAT_MS		200
 #define DEAD_THRESHOLD		10
-/* If the daemon is silent for this long, the kernel disconnects it from the user bridge. */
+/* The kernel disconnects the daemon from the user bridge after this long without a message. */
 #define BRIDGE_DEADLINE_MS	3000
 /* Safety margin that is added to timeouts, in case a node is slow to stop. */
 #define STOP_MARGIN_MS		2000
@@ -26,7 +26,7 @@
  * @two_node: quorum.two_node
  * @wait_for_all: quorum.wait_for_all, or implied by two_node
  * @expected_votes: quorum.expected_votes, or 0 if unset
- * @ring_ms: how long a new ring may take to form; no messages are delivered meanwhile
+ * @ring_ms: how long a new totem ring may take to form; no messages are delivered meanwhile
  * @unsupported_option: the name of an option that lowers the quorum at run time, or NULL
  */
 struct corosync_conf {
@@ -67,7 +67,7 @@ bool nodelist_lacks_corosync_nodes(const struct cman_nodelist *nodes,
 				   const struct corosync_conf *conf);
 
 /**
- * nodelist_compute_next() - compute the next step from the current nodelist to corosync's
+ * nodelist_compute_next() - compute the next nodelist on the way to matching corosync.conf
  * @next: the resulting nodelist
  * @cur: the current nodelist
  * @conf: corosync's configuration

@@ -45,8 +45,8 @@ bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms)
 }
 
 /*
- * Return true if the frame is @compatible and addressed to node @index. HELLO and nodelist packets
- * are for all nodes, compatible or not.
+ * Return true if the frame is addressed to node @index and @compatible (the result of
+ * frame_is_compatible()) is true. HELLO and nodelist packets are for all nodes, compatible or not.
  */
 bool frame_is_for_node(const struct frame *frame, u32 index, bool compatible)
 {

@@ -40,7 +40,7 @@ struct loopback {
 	u64 sent;		/* local messages sent since the group was joined */
 	u64 returned;
 	u64 barrier;		/* received messages are stale until @returned reaches this value */
-	u32 missed_ticks;	/* heartbeats since a local message was last looped back */
+	u32 missed_ticks;	/* heartbeat intervals since a local message last came back */
 	u32 limit;		/* value of @missed_ticks that indicates a stall */
 };
 

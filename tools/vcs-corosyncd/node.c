@@ -116,7 +116,7 @@ void node_tick(struct node *node, u32 late_ms)
 		node_take_bridge_ownership(node);
 		/*
 		 * After CLAIM, the kernel resends its pending submit requests. Read them now, so
-		 * that they can be matched to the undelivered messages.
+		 * that they can be matched to the decided messages that still await delivery.
 		 */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch_kernel_requests(node);
@@ -167,7 +167,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 	    (node->phase == NODE_ENDED && node->generation &&
 	     how == VCS_UB_HOW_CLEAN))
 		return;
-	/* A forced leave sends no message; the other nodes see the daemon leave the group. */
+	/* A forced leave sends no message; the peers see the daemon leave the CPG group. */
 	if (node->phase == NODE_ACTIVE)
 		node_log(node,
 			 "forced leave: leaving the cluster without notifying the other nodes");

@@ -92,7 +92,7 @@ struct node {
 	struct vcs_bridge *bridge;
 	enum node_phase phase;
 	bool error_logged;	/* a failure of vcs_bridge_claim() was logged */
-	bool reclaiming;	/* ownership of the bridge was lost while in the cluster */
+	bool reclaiming;	/* the daemon lost the bridge while this node was in the cluster */
 
 	/* Values from the kernel's CLAIM reply and from its requests. */
 	u64 incarnation;

@@ -72,8 +72,8 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 		return fail_join_on_file_error(node, -EINVAL, "the local node ID is not listed");
 	node_init_state_machine(node, config);
 	/*
-	 * Report only version 0 as stored (@stored is the version plus 1), because the last write
-	 * of the file may not have reached the disk.
+	 * The file's last write may not have reached the disk, so claim to have stored only version
+	 * 0 (@stored is the version plus 1).
 	 */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,
@@ -142,8 +142,8 @@ static void set_peer_quorate(struct node *node, u32 nodeid, bool quorate)
 
 /*
  * Return true if this node may adopt the nodelist @nodes, received from node @nodeid. @nodes must
- * list this node. If the sender is inquorate, @nodes must also list every node in corosync.conf,
- * because a cluster that is based on an outdated nodelist might never fence the missing nodes.
+ * list this node. If the sender is inquorate, @nodes must also list every node in corosync.conf: a
+ * cluster that forms with an outdated nodelist might never fence the nodes that the list omits.
  */
 static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
@@ -211,7 +211,7 @@ static bool offer_nodelist_to_new_node(struct node *node, u32 nodeid)
 		return false;
 	if (nodes->version)
 		send_nodelist(node);
-	/* A member must drop the packet; otherwise the protocol would refuse the sender's join. */
+	/* If this node is a member, drop the packet, or the protocol would refuse the join. */
 	return node->sm.role != CMAN_ROLE_MEMBER &&
 	       (cman_nodes_eligible_to_join(nodes) & cman_bit(index));
 }

@@ -70,8 +70,8 @@ static int run_protocol_step(struct node *node, struct cman_event *event)
 }
 
 /*
- * Resume a suspended cluster once it is quorate, its view is stale, or the wait for quorum has
- * timed out.
+ * Stop waiting and resume a suspended cluster if quorum is back, a peer has a newer view than the
+ * restored one, or the wait has timed out.
  */
 static void resume_cluster_if_ready(struct node *node)
 {

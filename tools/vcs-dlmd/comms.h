@@ -20,7 +20,7 @@ bool comms_ensure_members(const struct vcs_change *change);
  * lockspace still needs the address.
  */
 bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
-/* Return true if the DLM's address for the node still belongs to another incarnation. */
+/* Return true if the DLM still has @nodeid configured for an incarnation other than this one. */
 bool comms_addr_is_stale(uint32_t nodeid, uint64_t incarnation);
 /*
  * Reset the DLM connection to a node by deleting and re-adding the node's address. Returns false,

@@ -129,7 +129,7 @@ static struct {
 	enum check_state state;
 	struct check_msg request;
 	struct answers answers;
-	/* a lockspace member that cannot answer because its daemon is missing, or 0 */
+	/* a lockspace member that cannot answer because its vcs-dlmd is not running, or 0 */
 	uint32_t absent_nodeid;
 	struct disk_marker before;		/* the marker before the request was sent */
 	uint64_t request_at_ms, log_at_ms;
@@ -383,9 +383,8 @@ static int log_disk_read_error(const struct lockspace_disk *disk)
  * Return true if @marker was written for the local request or for a later request in the current
  * recovery. (A later marker may have overwritten the marker for the local request.)
  *
- * A marker for an earlier request is not accepted, because the write of that marker may have been
- * delayed. In the meantime, the writer may have unmounted, and the other nodes may have mounted a
- * different disk.
+ * A marker for an earlier request proves nothing, because its write may have been delayed. In the
+ * meantime, the writer may have unmounted, and the other nodes may have mounted a different disk.
  */
 static bool marker_is_current(const struct disk_marker *marker)
 {

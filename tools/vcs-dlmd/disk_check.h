@@ -3,10 +3,10 @@
  * The check that all nodes in a lockspace use the same disk, and not a copy of it (safety.rst, D4).
  *
  * Comparing identifiers or contents does not work: a shared disk may have a different serial number
- * on each node, and a copy of an idle filesystem is identical to the original. Only a new write
- * proves that a disk is shared. So a node that wants to mount reads the disk marker, asks the nodes
- * that have the filesystem mounted to write a new marker, and verifies that the marker on its own
- * disk has changed.
+ * on each node, and a copy of an unchanging filesystem is identical to the original. Only a new
+ * write proves that a disk is shared. So a node that wants to mount reads the disk marker, asks the
+ * nodes that have the filesystem mounted to write a new marker, and verifies that the marker on its
+ * own disk has changed.
  *
  * The messages are exchanged in the health group, before the node joins the lockspace's group. A
  * refused mount therefore never stops the lockspace on the other nodes.
@@ -51,7 +51,7 @@ void disk_check_receive(size_t member, const void *data, size_t len);
 bool disk_check_send_pending(struct vcs_listener *listener);
 /* Return true if marker writes for other nodes' mounts have made no progress for WRITE_HUNG_MS. */
 bool disk_check_write_is_hung(void);
-/* Return the ID of a node whose missing vcs-dlmd is delaying a local mount, or 0 if none. */
+/* Return the ID of a node that delays a local mount because its vcs-dlmd is not running, or 0. */
 uint32_t disk_check_get_absent_node(void);
 
 #endif

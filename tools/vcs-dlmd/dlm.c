@@ -217,9 +217,9 @@ static bool remove_member_if_departed(const char *ls_name, const struct vcs_chan
 		return true;
 	format_member_path(path, ls_name, m->nodeid);
 	/*
-	 * A withdrawn member's node stays up, so request the journal recovery explicitly. The same
-	 * node is also removed as an old member, and the DLM uses only the last removal, so every
-	 * removal must carry the request.
+	 * A withdrawn member's node stays up, so request the journal recovery explicitly.
+	 * configure_members() removes such a node twice (as failed and as an old member), and the
+	 * DLM uses only the last removal, so every removal must carry the request.
 	 */
 	if (create_member(path, m->nodeid) && node_has_withdrawn(change, m->nodeid) &&
 	    !sysfs_write("1", 1, "%s/release_recover", path))

@@ -25,7 +25,7 @@ void dlm_del_comm(uint32_t nodeid);
 void dlm_walk_lockspaces(dlm_ls_fn fn, void *arg);
 bool dlm_ls_exists(const char *ls_name);
 bool dlm_has_lockspaces(void);
-/* Return true if the daemon has neither started the lockspace nor refused its join. */
+/* Return true if the daemon has neither started the lockspace nor refused its join request. */
 bool dlm_ls_is_new(const char *ls_name);
 /* Return the cluster-wide ID of the lockspace, as used in DLM messages and POSIX lock requests. */
 uint32_t dlm_ls_global_id(const char *ls_name);

@@ -11,10 +11,10 @@
  */
 bool dlm_fix_is_loaded(void);
 /*
- * Check that no guest in the cluster needs direct I/O. Call only if this node lacks the fix. A
- * guest that needs direct I/O can still be started until this node has joined the lockspace's
- * group, so repeat the check after the join. Returns 0, a transient error, or an error (already
- * logged) that must fail the mount.
+ * Check that no guest in the cluster needs direct I/O. Call only if the local DLM lacks the direct
+ * I/O fix. A guest that needs direct I/O can still be started until this node has joined the
+ * lockspace's group, so repeat the check after the join. Returns 0, a transient error, or an error
+ * (already logged) that must fail the mount.
  */
 int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name);
 

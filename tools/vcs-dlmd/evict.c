@@ -141,7 +141,7 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 
 	if (is_quorate_without(view, victims))
 		return victims;
-	/* If a victim is on a lossy link, do not fall back to evicting its peers. */
+	/* If a victim has a link with packet loss, do not fall back to evicting its peers. */
 	if (victims & view->lossy)
 		return 0;
 	/*

@@ -15,12 +15,13 @@ uint32_t evict_get_timeout_ms(void);
 /*
  * Evict nodes to resolve broken links, unless the survivors would lose quorum. All nodes call this
  * with the same bitmaps (see partition_choose_victims()), but only one node requests the fences.
- * @local is the index of the local node, and @lossy contains both ends of every lossy link.
+ * @local is the index of the local node, and @lossy contains the nodes at both ends of every link
+ * with packet loss.
  */
 void evict_partitioned_nodes(const struct link *nodes, size_t nr, size_t local,
 			     const uint64_t *broken, const uint64_t *expired, uint64_t suspects,
 			     uint64_t lossy);
-/* Evict @nodes[@index], which is deadlocked. If @nr is 1, exit to reboot this node instead. */
+/* Evict @nodes[@index], which is deadlocked. If @nr is 1, exit instead, which reboots this node. */
 void evict_deadlocked_node(const struct link *nodes, size_t nr, size_t local, size_t index);
 /* Fill @ref_nodes with the addresses of the cluster members that are not in @nodes. */
 void evict_find_reference_nodes(const struct link *nodes, size_t nr,

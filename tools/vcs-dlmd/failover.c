@@ -103,7 +103,7 @@ static bool peer_test_tcp(const struct peer *peer)
 
 	if (tcp_probe_reachability(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
 		return true;
-	/* A node without a lockspace refuses the connection, which shows that the link works. */
+	/* A peer without a lockspace refuses the connection; even that shows the link works. */
 	return node.refused && !peer->choice.is_stalled;
 }
 

@@ -55,7 +55,7 @@ static unsigned int alternative_links(const struct failover_choice *choice, unsi
 {
 	unsigned int others = replied & ~(1U << choice->link);
 
-	/* Unless the DLM is waiting, do not alternate between links that are all blocked. */
+	/* Retry links that have already failed the TCP test only if the DLM is stalled. */
 	return choice->is_stalled ? others : others & ~choice->rejected;
 }
 

@@ -30,9 +30,9 @@
 /* Zero-initialized for a new peer, which starts on link 0. */
 struct failover_choice {
 	unsigned int link;
-	/* Bitmap of the other links that did not carry TCP when last used. */
+	/* Bitmap of the links, other than @link, that failed the TCP test when last used. */
 	unsigned int rejected;
-	/* For each link, how many rounds are left until its last loss is forgotten. */
+	/* For each link, how many rounds are left until its last lost probe is forgotten. */
 	uint16_t penalty[VCS_LINKS_MAX];
 	/* Rounds until the next TCP test, or 0. A round counts only if another link replies. */
 	unsigned int tcp_test_in;

@@ -23,9 +23,9 @@
 #include "sysfs.h"
 
 /*
- * A disk is hung if it has requests pending but completes none for this long (two samples). Three
- * samples would detect the hang too late in one case: a writing process is already blocked by a
- * recovery when the hang begins.
+ * A disk is hung if it has requests pending but completes none for this long (two samples). With
+ * three samples, detection would be too late if a recovery has already blocked a writing process
+ * when the hang begins.
  */
 #define HUNG_MS		1000
 /*
@@ -41,7 +41,7 @@ enum { READS, WRITES, LOG_FLUSH, IO_KINDS };
 
 struct io_progress {
 	uint64_t completed;
-	uint64_t pending_since_ms;	/* when the wait for an I/O completion began; 0 if idle */
+	uint64_t pending_since_ms;	/* start of the wait for I/O to complete; 0 if none */
 };
 
 struct disk_state {
@@ -236,7 +236,7 @@ static void sample_filesystem(const char *name, void *arg)
 		raise_stall_severity(STALL_WITHDRAW);
 }
 
-/* vcs_reserve probes the disks, so it detects a lost disk even if the filesystems are idle. */
+/* vcs_reserve probes the disks, so it detects a lost disk even without filesystem I/O. */
 static bool reserved_disk_is_lost(const char *cluster)
 {
 	char state[16];

@@ -160,7 +160,7 @@ static void link_init(struct link *link, const struct vcs_group_member *m, const
 	for (i = 0; i < GROUP_NODES_MAX; i++) {
 		if (old[i].incarnation == m->incarnation) {
 			*link = old[i];
-			reset_token_start_recovery(&link->token);
+			link_token_release_if_unused(&link->token);
 			return;
 		}
 	}
@@ -203,7 +203,7 @@ static void on_start(struct vcs_listener *l, const struct vcs_change *change, vo
 		link_init(&links[i], &change->members[i], old);
 		/*
 		 * The previous daemon may have just reset this link's connections, so mark the
-		 * link's reset token as used.
+		 * link's reset token as used, which delays another reset.
 		 */
 		if (after_handover)
 			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
@@ -258,8 +258,8 @@ static void reject_or_reconnect_new_nodes(void)
 		broken[i] = reports[i].broken;
 		new_nodes |= reports[i].admitted ? 0 : BIT(i);
 		/*
-		 * Current daemons always set resets_pending in a recovery, so 0 identifies an older
-		 * version that lacks the field.
+		 * This version always reports a nonzero resets_pending in a recovery, so 0
+		 * identifies an older vcs-dlmd that lacks the field.
 		 */
 		older_daemons |= reports[i].resets_pending ? 0 : BIT(i);
 	}
@@ -277,8 +277,8 @@ static void reject_or_reconnect_new_nodes(void)
 	resets_pending = local_report.resets_pending;
 	reset_new_node_conns();
 	/*
-	 * An older daemon starts its DLM without waiting for the resets. Do not retry a reset for
-	 * such a node, because the DLM may be using the connection by then.
+	 * An older vcs-dlmd starts its DLM without waiting for the connection resets. Do not retry
+	 * a reset for such a node, because the DLM may be using the connection by then.
 	 */
 	resets_pending &= ~older_daemons;
 }
@@ -335,8 +335,8 @@ static void update_conn_reset_tokens(void)
 	size_t i;
 
 	for (i = 0; i < nr_links; i++)
-		reset_token_update(&links[i].token, reports[local].claims & BIT(i),
-				   reports[i].claims & BIT(local));
+		link_token_update(&links[i].token, reports[local].claims & BIT(i),
+				  reports[i].claims & BIT(local));
 }
 
 static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data,
@@ -488,7 +488,7 @@ static uint64_t claimed_reset_tokens_mask(void)
 	size_t i;
 
 	for (i = 0; i < nr_links; i++)
-		if (reset_token_is_claimed(&links[i].token, now_ms()))
+		if (link_token_is_claimed(&links[i].token, now_ms()))
 			claims |= BIT(i);
 	return claims;
 }
@@ -570,7 +570,7 @@ static uint32_t find_node_with_pending_reset(void)
 	return 0;
 }
 
-/* Set *@nodeid if @member belongs to a lockspace of vcs-dlmd, but not to the health group. */
+/* Set *@nodeid if @member's node is in a vcs-dlmd lockspace but not in the health group. */
 static void find_missing_daemon_cb(const struct group_member *member, void *nodeid)
 {
 	if (!dlm_group_lockspace_name(member->group) || member->level != VCS_LEVEL_LOCK)
@@ -953,7 +953,7 @@ void health_group_save_or_restore(struct handover *h)
 		set_join_status(0);
 }
 
-/* Let TCP detect paths that silently drop full-size packets. */
+/* Let TCP detect network paths that silently drop full-size packets. */
 static void enable_mtu_probing(void)
 {
 	static const char dir[] = "/proc/sys/net/ipv4", file[] = "tcp_mtu_probing";

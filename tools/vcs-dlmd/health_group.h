@@ -22,7 +22,7 @@
  */
 bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
 		       bool (*in_group)(uint64_t incarnation), enum stall (*stall)(void));
-/* Take a lockspace's reference on the health group. @admitted is true after a handover. */
+/* Take a reference on the health group for a lockspace. @admitted is true after a handover. */
 void health_group_get(bool admitted);
 /* Undo health_group_get(). For the last lockspace, wait until this node has left the group. */
 void health_group_put(void);

@@ -167,8 +167,9 @@ static unsigned long read_cluster_attr(const char *attribute)
 }
 
 /*
- * Return true if the cluster is inquorate or has fewer votes than expected. Even a node that has
- * been fenced may be in another partition, because it may have booted again without network access.
+ * Return true if the cluster is inquorate or has fewer votes than expected. Fenced nodes count as
+ * missing too: such a node may have rebooted without network access, and be running in another
+ * partition.
  */
 static bool cluster_may_be_partitioned(void)
 {

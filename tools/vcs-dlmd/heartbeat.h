@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Disk heartbeats prove that this node is still running, even if its filesystems are idle. On the
+ * Disk heartbeats prove that this node is still running, even if it has no filesystem I/O. On the
  * other side of a partition, vcsctl looks for these heartbeats before accepting a manual override
  * such as "vcsctl fence confirm" (safety.rst, "Manual overrides"). The heartbeats are written only
  * while the node is inquorate or another node is missing. These functions never wait for a disk.

@@ -90,16 +90,17 @@ enum replay_result {
  *
  * GFS2 reads the journal index only at mount time. If a journal is missing from that index, for
  * example because the journal was added later, GFS2 waits forever for that journal to be replayed.
- * A spectator mount has the same problem. The wait can happen only after a filesystem has had more
- * members than journals, because DLM slots are numbered from 1. A member that has seen more members
- * than journals sends MSG_EXCESS_MEMBERS in every recovery. All members then act as if the DLM did
- * not know the journal IDs.
+ * A spectator mount has the same problem. Journal IDs are derived from DLM slots, which are
+ * allocated from 1 upwards, so the wait can happen only after a filesystem has had more members
+ * than journals. A member that has seen more members than journals sends MSG_EXCESS_MEMBERS in
+ * every recovery. All members then act as if the DLM did not know the journal IDs.
  *
  * A member whose replay has failed sends that result, which asks the other members to replay. Every
  * member then tries once and sends its own result, even if it has already started its DLM.
- * Replaying with a started DLM is safe because the requester keeps its DLM stopped until it has all
- * results. If the replay has failed on all members, those whose DLM is still stopped retry
- * periodically, and send a new result once a retry succeeds.
+ * Replaying after the local DLM has started is safe, because the requester holds up the DLM's
+ * recovery: it keeps its own DLM stopped until it has all results. If the replay has failed on all
+ * members, those whose DLM is still stopped retry periodically, and send a new result once a retry
+ * succeeds.
  *
  * Each result also states whether the sender's GFS2 has resumed locking since the last node failure
  * that the DLM reported to GFS2. If locking has resumed, GFS2's control lock lists no journal that
@@ -109,7 +110,7 @@ struct orphans {
 	const char *cluster;
 	const char *ls_name;
 	struct vcs_listener *listener;
-	unsigned int journals;	/* GFS2 knows at least this many journals; 0 if unknown */
+	unsigned int journals;	/* minimum number of journals that GFS2 knows of; 0 if unknown */
 	bool seen_excess;	/* there have been more members than @journals */
 	bool seen_failure;	/* some member has failed since this node joined */
 	enum replay_need need;
@@ -146,7 +147,7 @@ bool orphans_should_replay(const struct orphans *orphans);
 /* Replay every journal that no member uses, and store the outcome in @orphans->result. */
 void orphans_replay(struct orphans *orphans);
 /*
- * Return true if the local replay has failed and this node still depends on a peer's replay: either
+ * Return true if the local replay has failed and this node must keep waiting for its peers: either
  * some members have not reported their result yet, or no member has succeeded.
  */
 bool orphans_need_peer_replay(const struct orphans *orphans);

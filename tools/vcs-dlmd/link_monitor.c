@@ -102,8 +102,8 @@ static int dump_conns(const struct link *links, size_t nr_links)
 }
 
 /*
- * Return true if a connection on @link is stalled, or if the link is needed but is known to have no
- * connection that the DLM sends on.
+ * Return true if a connection on @link is stalled, or if the peer is in a local lockspace but the
+ * DLM is known to have no connection on which to send to that peer.
  */
 static bool link_is_stalled_or_unconnected(const struct link *link, int nr_conns)
 {
@@ -176,7 +176,7 @@ static const char *link_diagnose_stall(struct link *link, int nr_conns)
 		if (link->zero_window)
 			return "the DLM on that node is not reading its messages";
 		if (!conns[j].sndbuf_full)
-			reset_token_request(&link->token);
+			link_token_request(&link->token);
 		reason = "the connection has stalled; reconnecting";
 	}
 	return reason;
@@ -221,7 +221,7 @@ static void link_update_fault_state(struct link *link, const char *reason)
 	link->fault = reason;
 }
 
-/* Return true if two consecutive checks found no connection. A single miss can be normal. */
+/* Return true if two consecutive checks found no connection. One such check can be normal. */
 static bool link_conn_is_missing(const struct link *link)
 {
 	return link->missed > 1;
@@ -269,7 +269,7 @@ void links_update_fault_state(struct link *links, size_t nr, size_t local, bool 
 		if (reason || !link_is_stalled_or_unconnected(link, nr_conns))
 			link->missed = 0;
 		else if (link_record_missing_conn(link))
-			reset_token_request(&link->token);
+			link_token_request(&link->token);
 	}
 }
 
@@ -347,7 +347,7 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 	int nr_conns;
 
 	for (link = links; link < links + nr; link++) {
-		if (!reset_token_try_use(&link->token, now_ms()))
+		if (!link_token_try_use(&link->token, now_ms()))
 			continue;
 		link->token_used = true;
 		/* Check again, because a reset by the peer may have repaired the link. */

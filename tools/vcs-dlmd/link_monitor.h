@@ -28,22 +28,22 @@ struct reset_token {
 	uint64_t used_ms;
 };
 
-static inline void reset_token_request(struct reset_token *token)
+static inline void link_token_request(struct reset_token *token)
 {
 	if (token->state == TOKEN_NONE)
 		token->state = TOKEN_REQUESTED;
 }
 
 /* Return true if the local node has requested or holds the reset token. */
-static inline bool reset_token_is_claimed(const struct reset_token *token, uint64_t now_ms)
+static inline bool link_token_is_claimed(const struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state == TOKEN_USED)
 		return now_ms - token->used_ms < TOKEN_HOLD_MS;
 	return token->state != TOKEN_NONE;
 }
 
-/* Update the token after a health report. @own and @other are the local and peer's requests. */
-static inline void reset_token_update(struct reset_token *token, bool own, bool other)
+/* Update the token after a health report. @own and @other: this node or the peer claims it. */
+static inline void link_token_update(struct reset_token *token, bool own, bool other)
 {
 	if (token->state == TOKEN_REQUESTED && own && !other)
 		token->state = TOKEN_GRANTED;
@@ -52,14 +52,14 @@ static inline void reset_token_update(struct reset_token *token, bool own, bool 
 }
 
 /* Give up the link's reset token, unless it has been used. Call when a recovery starts. */
-static inline void reset_token_start_recovery(struct reset_token *token)
+static inline void link_token_release_if_unused(struct reset_token *token)
 {
 	if (token->state != TOKEN_USED)
 		token->state = TOKEN_NONE;
 }
 
 /* Use the token if it has been granted. Returns true if the caller may now reset connections. */
-static inline bool reset_token_try_use(struct reset_token *token, uint64_t now_ms)
+static inline bool link_token_try_use(struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state != TOKEN_GRANTED)
 		return false;
@@ -74,8 +74,8 @@ struct link {
 	char host[NI_MAXHOST];		/* @addr as text */
 	enum reach reach;		/* result of the last connection test */
 	int loss;			/* packet loss at the last probe, in percent */
-	bool delayed_by_loss;		/* the loss is severe, and the DLM retransmits */
-	bool zero_window;		/* a connection is stalled: the peer's DLM does not read */
+	bool delayed_by_loss;		/* severe packet loss is delaying the DLM's traffic */
+	bool zero_window;		/* the peer's DLM has stopped reading from a connection */
 	const char *fault;		/* why the link is broken, or NULL */
 	bool fault_is_current;		/* @fault was still present at the last check */
 	uint64_t since_ms;		/* when the fault was first seen */
@@ -90,7 +90,7 @@ struct link {
 
 /*
  * Reference nodes are cluster members that are in no lockspace, and so do not run the DLM. The
- * packet loss to these nodes shows which end of a lossy link is at fault.
+ * packet loss to these nodes shows which end of a link is causing that link's packet loss.
  */
 struct reference_nodes {
 	struct reach_node nodes[REACH_MAX];

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Detection of locks that the stock DLM has deadlocked during a recovery (kernel-bugs.rst). The
- * daemon reads the kernel log, where the DLM on the lock's master reports the deadlock. debugfs
- * shows the deadlock too, but listing every lock after every recovery would be too expensive.
+ * Detection of lock deadlocks that the unpatched DLM can cause during a recovery (kernel-bugs.rst).
+ * The daemon reads the kernel log, where the DLM on the lock's master node reports the deadlock.
+ * debugfs shows the deadlock too, but listing every lock after every recovery would be too
+ * expensive.
  *
  * Any thread may call these functions. None of them waits for I/O.
  */

@@ -29,7 +29,7 @@ static bool ls_is_adding_node_locked(const struct lockspace *ls, uint64_t incarn
 	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
 }
 
-/* Return true if any lockspace is adding @incarnation or has a member list that satisfies @has. */
+/* Return true if any lockspace is adding @incarnation, or @has finds it in the member list. */
 static bool any_lockspace_has_node(bool (*has)(const struct member_list *, uint64_t),
 				   uint64_t incarnation)
 {
@@ -329,7 +329,7 @@ enum stall lockspaces_get_stall(void)
 	return worst;
 }
 
-/* Join only a lockspace that was never started. Any other lockspace may be in an unmount. */
+/* Join only a lockspace that was never started. Any other lockspace may be unmounting. */
 static void join_lockspace_if_new(const char *name, void *arg)
 {
 	(void)arg;

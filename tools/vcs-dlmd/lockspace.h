@@ -39,8 +39,9 @@ bool node_is_in_any_dlm_member_list(uint64_t incarnation);
 /* Like node_is_in_any_dlm_member_list(), but ignore departed members that a stopped DLM lists. */
 bool node_is_in_any_lockspace_group(uint64_t incarnation);
 /*
- * For each lockspace whose thread is replaying journals, report "journals" as the wait cause, so
- * that the core does not regard the daemon as stalled. Call once a second.
+ * For each lockspace whose thread is replaying journals, report to the core that the lockspace is
+ * waiting for "journals". The core would otherwise regard the daemon as stalled. Call once a
+ * second.
  */
 void lockspaces_report_replay_wait(void);
 /* Return the most severe stall cause among the local filesystems. */

@@ -74,7 +74,7 @@ struct lockspace {
 	/* The fields from @next to @journal_map are written under lockspaces_lock. */
 	struct lockspace *next;
 	enum ls_state state;
-	bool waiting;			/* the thread is idle, so a handover is possible */
+	bool waiting;			/* the thread is sleeping, so a handover is possible */
 	bool in_replay;			/* the thread replays journals; see ls_set_in_replay() */
 	bool leave_requested;
 	enum withdraw_state withdraw;
@@ -106,7 +106,7 @@ struct lockspace {
 	bool may_forget_journal;
 	bool will_miss_failure;		/* the DLM will not report a failed member to GFS2 */
 	enum unblock_state unblock;
-	bool wait_reported;		/* "journals" is published as the group's wait cause */
+	bool wait_reported;		/* the core was told that we wait for "journals" */
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t started_ms;		/* when the latest recovery started */

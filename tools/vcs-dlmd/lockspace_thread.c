@@ -81,7 +81,7 @@ static int ls_wait_for_admission(struct lockspace *ls)
 	return ret;
 }
 
-/* Check that the disk is not a copy (safety.rst, D4). Returns 0, or an error to fail the mount. */
+/* Check that the disk is not a clone (safety.rst, D4). Returns 0 or the mount's error code. */
 static int ls_verify_disk_is_shared(struct lockspace *ls)
 {
 	/* One disk is checked at a time. The other mounts sleep here instead of polling. */
@@ -273,8 +273,9 @@ static int ms_until(uint64_t at_ms)
 
 /*
  * Return the upper limit of the poll timeout while other nodes are waiting for this node. The limit
- * grows with the duration of the recovery. A fixed rate could starve the kernel's recovery threads
- * on a slow host with many lockspaces, because the daemon has a higher scheduling priority.
+ * grows with the duration of the recovery. Polling at a fixed rate could starve the kernel's
+ * recovery threads on a slow host with many lockspaces, because the daemon has a higher scheduling
+ * priority.
  */
 static int ls_recovery_poll_limit_ms(const struct lockspace *ls)
 {

@@ -103,7 +103,7 @@ static void process_uevents(int fd)
 	};
 	bool lost = false;
 
-	/* After an overrun, the kernel keeps dropping uevents until the socket is drained. */
+	/* After an overrun, the kernel keeps dropping uevents until the socket is empty. */
 	while (!uevent_dispatch(fd, cluster, &ops))
 		lost = true;
 	if (!lost)
@@ -120,7 +120,7 @@ static void process_signals(int fd)
 		if (info.ssi_signo == SIGHUP) {
 			handover_requested = true;
 			exit_requested = false;
-			/* Notify systemd before the handover, which a hung disk can postpone. */
+			/* Resend READY=1 now, because a hung disk can postpone the handover. */
 			ready = false;
 			continue;
 		}

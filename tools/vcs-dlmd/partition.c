@@ -26,7 +26,8 @@ static uint64_t peers_with_bad_link(const uint64_t *links, size_t nr, size_t nod
 /*
  * Score @node for eviction; the highest score is evicted first. The score is 0 if @node has no link
  * in @expired, and is otherwise the number of broken links of @node. If an expired link leads to a
- * peer that cannot be evicted (is not in @candidates), add GROUP_NODES_MAX to prefer @node.
+ * peer that cannot be evicted (is not in @candidates), add GROUP_NODES_MAX, so that @node is
+ * evicted first.
  */
 static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
 			uint64_t candidates, uint64_t victims)

@@ -38,7 +38,7 @@ struct plock_msg {
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
-/* A process is never killed for splitting locks if its user has at most this many locks. */
+/* kill_if_over_split_limit_locked() spares processes whose user has at most this many locks. */
 #define FEW_LOCKS	100
 
 /*
@@ -94,10 +94,7 @@ static struct plock_op *op_queue_add(struct op_queue *queue, const struct dlm_pl
 		return NULL;
 	op->info = *info;
 	clock_gettime(CLOCK_MONOTONIC, &op->start_time);
-	/*
-	 * After the operation IDs have wrapped around, skip IDs that long-waiting operations still
-	 * use.
-	 */
+	/* After the IDs have wrapped around, skip those that pending operations still use. */
 	do {
 		op->info.rv = (unsigned int)queue->last_id + 1;
 		queue->last_id = op->info.rv;
@@ -530,8 +527,8 @@ static bool process_close_request_locked(struct plock_sync *ps, struct dlm_plock
 	size_t nr;
 
 	/*
-	 * If the owner holds no lock but has an F_SETLK pending, ignore the close. The unlock for
-	 * the close would release that new lock.
+	 * If the owner holds no lock but has an F_SETLK pending, ignore the close. Processing the
+	 * close as an unlock would release that new lock.
 	 */
 	if (!wait && !held && op_queue_has_trylock(&ps->ops, info))
 		return false;

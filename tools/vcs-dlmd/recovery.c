@@ -30,9 +30,9 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 }
 
 /*
- * Return true if the DLM must stay stopped until some member's daemon has replayed the journals. A
- * sole survivor need not wait merely because of @ls->may_forget_journal: GFS2 loses track of a
- * pending replay only by using another survivor's outdated copy of the control lock.
+ * Return true if the DLM must stay stopped until some member's daemon has replayed the journals.
+ * @ls->may_forget_journal matters only with two or more survivors: GFS2 loses track of a pending
+ * replay only if it uses another survivor's outdated copy of the control lock.
  */
 static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 {
@@ -319,7 +319,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	ls->started_ms = now_ms();
 }
 
-/* The other members have completed a recovery, so their status queries will soon end. */
+/* Call when the peers have completed a recovery: their DLM status queries will soon end. */
 static void ls_set_status_query_deadline(struct lockspace *ls)
 {
 	if (ls->queried_until_ms)
@@ -467,10 +467,10 @@ static void ls_sample_replay_progress(struct lockspace *ls, const struct disk_ac
 	};
 
 	/*
-	 * Search /proc for a replay only during a freeze, because the search would slow down an
-	 * ordinary recovery. Also skip the search once GFS2 is unblocked. Any replay found then
-	 * belongs to another filesystem, and is no sign of progress: a freeze that spins in the
-	 * kernel may be blocking that replay.
+	 * Search /proc for a journal replay only during a freeze, because the search would slow
+	 * down an ordinary recovery. Also skip the search once GFS2 is unblocked. Any replay found
+	 * then belongs to another filesystem, and is no sign of progress: a freeze that spins in
+	 * the kernel may be blocking that replay.
 	 */
 	if ((sample.freezing || ls->monitor.freeze_seen) && !ls_gfs2_is_unblocked(ls)) {
 		sample.replaying = replay_is_in_progress(&ls->replay_worker);
@@ -494,7 +494,7 @@ static void ls_update_replay_stall(struct lockspace *ls)
 	struct disk_activity disk;
 	enum stall stall;
 
-	/* Skip a disk without I/O statistics, which would seem idle during a replay. */
+	/* Skip a disk without I/O statistics, or a working replay would look stalled. */
 	if (may_stall && gfs2_is_ready_to_replay(ls->cluster, ls->name) &&
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed)
 		ls_sample_replay_progress(ls, &disk);

@@ -54,7 +54,7 @@ void stall_add_sample(struct stall_monitor *monitor, const struct stall_sample *
 	monitor->busy += !monitor->freeze_seen || sample->in_flight ||
 			 (sample->replaying && !replay_waits_for_freeze(monitor));
 
-	/* A mostly idle disk suffices: reads and freeze retries cause I/O even in a deadlock. */
+	/* Treat a mostly idle disk as a deadlock: reads and freeze retries still cause some I/O. */
 	if (now - monitor->window_ms >= STALL_WINDOW_MS) {
 		bool mostly_idle = 2 * monitor->busy < monitor->samples;
 

@@ -22,7 +22,7 @@
 /* Why a node stalls a filesystem, in ascending order of severity. */
 enum stall {
 	STALL_NONE,
-	STALL_NO_REPLAY,	/* the daemon cannot replay a journal that GFS2 may skip */
+	STALL_NO_REPLAY,	/* the daemon's replay failed, and GFS2 may skip the journal */
 	STALL_REPLAY,		/* a journal replay on this node delays the DLM's recovery */
 	STALL_DLM_DEADLOCK,	/* this node is the master of a deadlocked lock */
 	STALL_FROZEN,		/* fsfreeze was run on this node */
@@ -47,7 +47,7 @@ struct stall_sample {
  */
 struct stall_monitor {
 	enum stall stall;
-	/* a freeze was seen; stays set, because GFS2 thaws between attempts to freeze */
+	/* a freeze was seen; not cleared by a thaw, as GFS2 thaws between attempts to freeze */
 	bool freeze_seen;
 	uint64_t quiet_ms;	/* time of the first sample after the last uevent */
 	uint64_t window_ms;	/* start of the current sampling window */

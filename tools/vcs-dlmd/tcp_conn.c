@@ -46,7 +46,7 @@ struct progress {
 	uint32_t cookie[2];		/* identifies the socket */
 	uint64_t bytes_acked;
 	uint32_t total_retrans;
-	uint64_t waiting_since_ms;	/* start of the wait for an ACK; 0 if idle */
+	uint64_t waiting_since_ms;	/* start of the wait for an ACK; 0 if no data is queued */
 	uint64_t retransmitted_ms;	/* time of the last retransmission, or 0 */
 };
 

@@ -201,8 +201,8 @@ static void start_packet_capture(struct watch *timer)
 }
 
 /*
- * Handles the result of the agent's "monitor" action. Exit code 2 means "off" only for "status". If
- * "monitor" exits with 2 too, the agent uses that code for errors, so ignore the earlier "off".
+ * Handles the result of the agent's "monitor" action, which runs after "status" has exited with 2
+ * ("off"). If "monitor" exits with 2 too, the agent uses that code for errors, so ignore the "off".
  */
 static void monitor_action_done(void *arg, const struct agent_result *result)
 {
@@ -216,9 +216,9 @@ static void monitor_action_done(void *arg, const struct agent_result *result)
 }
 
 /*
- * Returns true if @device should be queried. Storage devices are skipped, because they correctly
- * report "off" until the node is unfenced. Distrusted devices are skipped too: an "on" reply could
- * come from the wrong machine, and would prove nothing.
+ * Returns true if @device should be queried. Storage fence devices are skipped, because they
+ * correctly report "off" until the node is unfenced. Distrusted devices are skipped too: an "on"
+ * reply could come from the wrong machine, and would prove nothing.
  */
 static bool device_needs_status_query(const struct member *member, const struct device *device)
 {

@@ -292,8 +292,8 @@ static void import_distrust_from_peer(const struct vcs_message *member, void *ar
 }
 
 /*
- * While @fence is pending, keeps publishing its target's distrust records, because any member may
- * become the fence actor and must not use those devices.
+ * While @fence is pending, keeps publishing which fence devices of its target are distrusted. Any
+ * member may become the fence actor, and must then not use those devices.
  */
 static void publish_distrust_if_fence_pending(const struct vcs_message *fence, void *arg)
 {

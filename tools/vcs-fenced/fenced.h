@@ -37,8 +37,8 @@ void job_cancel(struct job *job);
 void job_abort(struct job *job);
 
 /*
- * Map an agent's exit code to a fence result. An action succeeds with exit code 0, and "status"
- * with exit code 2 (off).
+ * Map an agent's exit code to a fence result. A fence action succeeds with exit code 0. "status"
+ * counts as a success if it exits with 2 (off).
  */
 enum vcs_fence_result fence_result_from_action(const struct agent_result *result);
 enum vcs_fence_result fence_result_from_status(const struct agent_result *result);
@@ -107,7 +107,7 @@ void distrust_publish_for_node(struct fenced *f, const char *cluster, uint32_t n
 void distrust_publish_all_records(struct fenced *f);
 /* Imports distrust records from other nodes, and publishes the records of nodes being fenced. */
 void distrust_sync_with_peers(struct fenced *f, const char *cluster);
-/* Call every second. Runs distrust_sync_with_peers() for each cluster and leaves expired groups. */
+/* Call every second. Runs distrust_sync_with_peers() per cluster, and ends old announcements. */
 void distrust_share_poll(struct fenced *f);
 void distrust_share_stop(void);
 

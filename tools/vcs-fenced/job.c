@@ -5,8 +5,8 @@
  * agent is killed only when its own timeout expires or the request is cancelled.
  *
  * In a fence race the kernel gives one of the two nodes a fence delay. That node first queries the
- * power status, and skips the delay if its peer is already off. The fence action is run even then,
- * because a failing agent may also exit with 2 ("off") (safety.rst, S3).
+ * power status, and skips the delay if its peer is already off. The fence action still runs in that
+ * case, because exit code 2 ("off") may also come from an agent that has failed (safety.rst, S3).
  */
 #include <err.h>
 #include <stdio.h>
@@ -165,8 +165,9 @@ static void job_run_agent(struct job *job, const char *action, agent_done done)
 static void job_begin_delayed_attempt(struct watch *timer);
 
 /*
- * Finishes a cancelled job without restoring power. Another node may be fencing the same target. An
- * "on" from this node could then keep the target running on one power supply (safety.rst, S3).
+ * Finishes a cancelled job without restoring power. Another node may be switching off the same
+ * target's power supplies one by one. An "on" from this node could then keep the target running on
+ * one supply (safety.rst, S3).
  */
 static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 {

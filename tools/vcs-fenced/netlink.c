@@ -262,7 +262,7 @@ static void on_request_cancelled(struct fenced *f, const char *cluster, uint64_t
 		fence_op_cancel(op);
 }
 
-/* Cancels the fences that the kernel no longer lists, as an overrun may drop a cancellation. */
+/* Cancels the fences that the kernel no longer lists; a netlink overrun can lose cancellations. */
 static void cancel_stale_fence_ops(struct fenced *f)
 {
 	struct fence_op *op;
@@ -273,10 +273,10 @@ static void cancel_stale_fence_ops(struct fenced *f)
 }
 
 /*
- * Returns true if @target may be used for @cluster. A node ID can mean a different machine in each
- * cluster. Unless clusters= is set, [node N] sections without a cluster name therefore apply to a
- * single cluster. That cluster is chosen at the first fence request that arrives while this node is
- * in exactly one cluster.
+ * Returns true if the fence configuration @target may be used for @cluster. A node ID can mean a
+ * different machine in each cluster. Unless clusters= is set, [node N] sections without a cluster
+ * name therefore apply to a single cluster. That cluster is chosen at the first fence request that
+ * arrives while this node is in exactly one cluster.
  */
 static bool target_try_bind_to_cluster(struct fenced *f, const struct target *target,
 				       const char *cluster)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Membership in DIRECT_IO_GROUP, called the "claim" on direct I/O. While that group has a member,
- * nodes without the DLM fix cannot mount (safety.rst, D5).
+ * nodes without the DLM's direct I/O fix cannot mount (safety.rst, D5).
  *
  * Every daemon stays in the group while any guest in the cluster needs direct I/O, so that the
  * group is not empty after that guest's host has failed.
@@ -32,7 +32,7 @@ bool direct_io_group_rejoin(const char *cluster)
 
 	if (!err && state.claimant)
 		err = marker_group_join(&claim, cluster);
-	/* -EAGAIN means that the previous daemon has left the group. */
+	/* -EAGAIN is not an error: the previous daemon had already left the group. */
 	if (!err || err == -EAGAIN)
 		return true;
 	log_text(LOG_ERR, "%s: cannot rejoin the group " DIRECT_IO_GROUP ": %s", cluster,
@@ -106,7 +106,7 @@ void direct_io_group_update(struct node *node, const char *cluster)
 	if (need == DIRECT_IO_UNUSED && !may_be_in_use)
 		direct_io_group_leave();
 	node->self.direct_io_granted &= claim.is_member;
-	/* Once granted, direct I/O stays safe, because a node without the fix cannot mount. */
+	/* Once granted, direct I/O stays safe: nodes without the DLM fix can no longer mount. */
 	if (need != DIRECT_IO_UNUSED && !node->self.direct_io_granted)
 		direct_io_group_join(node, cluster, need == DIRECT_IO_IN_USE || may_be_in_use);
 

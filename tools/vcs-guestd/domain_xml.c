@@ -116,7 +116,7 @@ static bool check_disk_sources(const struct shared_mounts *shared, xmlDoc *doc, 
 	return i ? all_shared : set_error(error, "the guest has no disk: add a disk image on GFS2");
 }
 
-/* Rejects host TPMs, and guests with only shareable disks. */
+/* Rejects guests that use a TPM of the host, or whose writable disks are all shareable. */
 static bool check_devices_can_fail_over(xmlDoc *doc, char *error)
 {
 	char *tpm = xml_string(doc, HOST_TPM);

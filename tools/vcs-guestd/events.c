@@ -100,7 +100,7 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
 
 /*
  * Posts an event if @file has changed. The events are rate-limited: each event triggers a new
- * JOB_SAVE, and continuous saves would delay a drain and other work on the guest.
+ * JOB_SAVE, and continuous saves would delay a host drain and other work on the guest.
  */
 static void poll_firmware_file(struct firmware_file *file, uint64_t now)
 {

@@ -78,8 +78,8 @@ bool node_may_run_or_receive_guest(const struct guest *guest, uint32_t nodeid)
 	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
 	/*
-	 * Refuse a guest that a drain is shutting down, because the target host would not restart
-	 * the guest after the shutdown.
+	 * Refuse to migrate a guest that a host drain is shutting down, because the target host
+	 * would not restart the guest after the shutdown.
 	 */
 	return !guest->peer && guest->state != GUEST_STOPPING;
 }
@@ -212,7 +212,7 @@ static void apply_qemu_exit(struct guest *guest, enum domain_state exit_state, u
 
 	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING) {
 		guest->want_running = false;
-		/* Reset the placement reason, which could be mistaken for the shutdown cause. */
+		/* Reset @reason, or users could mistake it for the cause of the shutdown. */
 		guest->reason = MOVE_DISCOVERED;
 		guest->from = guest->host;
 	}
@@ -343,9 +343,9 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 		if (guest->host != nodeid)
 			continue;
 		/*
-		 * Set @interrupted only in GUEST_RUNNING, where QEMU must have held its image
-		 * locks. In the other states, QEMU may have closed its images to migrate or to
-		 * exit.
+		 * Set @interrupted only in GUEST_RUNNING, where QEMU is certain to have held its
+		 * image locks. In the other states, QEMU may have closed its images to migrate or
+		 * to exit.
 		 */
 		guest->interrupted |= reason == MOVE_HOST_FAILED && guest->state == GUEST_RUNNING;
 		guest_pass_to_migration_peer(guest, reason, time);
@@ -473,8 +473,8 @@ static void schedule_runnable_guest(struct guest_list *list, int64_t *free_mib, 
 	deduct_free_mib(list, free_mib, host, guest->memory_mib);
 }
 
-static void assign_host_to_idle_guest(struct guest_list *list, int64_t *free_mib,
-				      struct guest *guest, uint64_t time)
+static void assign_host_to_inactive_guest(struct guest_list *list, int64_t *free_mib,
+					  struct guest *guest, uint64_t time)
 {
 	enum move_reason reason = guest_move_reason(list, guest);
 	uint32_t host;
@@ -505,7 +505,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 		schedule_runnable_guest(list, free_mib, guest, time);
 	for_each_guest(guest, list)
 		if (guest_has_no_qemu(guest))
-			assign_host_to_idle_guest(list, free_mib, guest, time);
+			assign_host_to_inactive_guest(list, free_mib, guest, time);
 }
 
 /* Group recovery */

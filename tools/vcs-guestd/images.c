@@ -140,8 +140,8 @@ static bool is_same_file(const char *a, const char *b)
 }
 
 /*
- * Returns true if any disk of domain @user has @path in its backing chain. @written is a writable
- * disk of another domain, and has the image @path. Two <shareable/> disks may share an image.
+ * Returns true if any disk of domain @user has @path in its backing chain. @path is the image of
+ * @written, a writable disk of another domain. Two <shareable/> disks may share an image.
  */
 static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 {
@@ -270,7 +270,7 @@ static bool check_dirent_for_overlay(struct search *search, const char *path, ch
 	    !is_overlay_of(path, &search->image))
 		return true;
 	return set_error(error,
-			 "%s is a newer overlay of disk %s: see \"Stale disks\" in guests.rst",
+			 "%s is a newer overlay of disk %s, so the disk may be stale: see \"Stale disks\" in guests.rst",
 			 path, search->path);
 }
 
@@ -343,7 +343,7 @@ static bool disk_check_not_stale(const struct shared_mounts *shared, xmlNode *di
 	backing = top;
 	if (find_newer_backing_file(&backing, &image))
 		return set_error(error,
-				 "disk %s is older than its backing file %s: see \"Stale disks\" in guests.rst",
+				 "disk %s is older than its backing file %s, so the disk may be stale: see \"Stale disks\" in guests.rst",
 				 top.path, backing.path);
 	return check_no_newer_overlay(shared, top.path, &image, others, error);
 }
@@ -357,7 +357,7 @@ bool images_check_before_boot(const struct shared_mounts *shared, const char *na
 	char *others;
 	xmlDoc *doc;
 
-	/* Require shared storage: a local file with the same path may be a different disk. */
+	/* Require shared storage: on another host, the same local path may be a different disk. */
 	if (!disks_check_can_fail_over(shared, xml, &root, error) ||
 	    !firmware_check_not_on_gfs2(shared, xml, error) ||
 	    !images_check_on_gfs2(shared, xml, error))

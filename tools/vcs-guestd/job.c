@@ -260,8 +260,8 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
 		/*
 		 * The firmware copy on GFS2 is stale, so block failover with a fingerprint that
-		 * matches no definition. EIO is an exception: the guest's disks have failed too, so
-		 * the disks are no newer than the firmware copy.
+		 * matches no definition. After EIO, allow the failover: the guest's disks have
+		 * failed too, so they are no newer than the firmware copy.
 		 */
 		if (errno != EIO)
 			guest->unsaved = make_stale_fingerprint(next);
@@ -389,7 +389,7 @@ static bool reject_stale_guest_file(struct worker *w, const char *file, const st
 {
 	struct guest last = *w->guest;
 
-	/* The last host failed to mark the guest file as stale, so update the file's header now. */
+	/* If the last host could not mark the guest file as stale, update the header now. */
 	last.host = last.last_host ?: header->host;
 	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
@@ -421,8 +421,8 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 			return set_virt_error(w->error);
 	}
 	/*
-	 * Record this host in the guest file, so that the previous host discards its managed save
-	 * image.
+	 * Record this host in the guest file. If the guest returns to the previous host, that host
+	 * then discards its outdated managed save image.
 	 */
 	return header->want_running ||
 	       (store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
@@ -732,8 +732,8 @@ static void job_scan_host(struct worker *w)
 	if (!scan->storage_failed)
 		store_scan_guest_files(&w->shared, scan, w->error);
 	/*
-	 * If libvirt does not reply, assume that a guest is running here, so that a drain does not
-	 * end too early.
+	 * If libvirt does not reply, assume that a guest is running here, so that a host drain does
+	 * not end too early.
 	 */
 	if (!run_libvirt_job(w))
 		scan->has_unknown_qemu = true;

@@ -183,7 +183,7 @@ static void dispatch_job_result(struct job_context *ctx)
 		server_reply_with_job_result(&node, ctx);
 		return;
 	}
-	/* Log a failed undefine; the errors of all other jobs appear in the guest list. */
+	/* Log a failed JOB_UNDEFINE; the errors of all other jobs appear in the guest list. */
 	if (job->kind == JOB_UNDEFINE && *job->error &&
 	    strcmp(job->error, node.locals[job->slot].status.error))
 		log_text(LOG_NOTICE, "%s: cannot remove its old definition from this host: %s",

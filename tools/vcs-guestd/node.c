@@ -93,7 +93,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 
 	if (!guest)
 		return REPLY_NO_GUEST;
-	/* Reject an offline migration, because this node would undefine the guest again. */
+	/* Reject an offline migration: this node would undefine the domain that arrives. */
 	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
 		return REPLY_ERROR;
 	node_local_guest(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;

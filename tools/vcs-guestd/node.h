@@ -11,7 +11,8 @@
 
 /*
  * Grace period before unsafe direct I/O causes a start to be refused or a guest to be paused.
- * Direct I/O appears unsafe briefly while vcs-dlmd reloads, or while a node's mount is refused.
+ * Direct I/O briefly appears unsafe while vcs-dlmd reloads, or while a node without the DLM fix is
+ * being refused a mount.
  */
 #define DIRECT_IO_WAIT_MS	3000
 
@@ -50,7 +51,7 @@ struct local_guest {
 	uint64_t tag;		/* tag of our in-flight message about this guest, or 0 */
 	uint64_t recheck_ms;	/* when to query libvirt and retry failed jobs, or 0 */
 	uint64_t seq_ms;	/* when guest.seq last changed */
-	uint64_t incoming_ms;	/* a QEMU start before this time is an incoming migration */
+	uint64_t incoming_ms;	/* until this time, a QEMU start is an incoming migration */
 };
 
 /* A client request. The reply is sent once @msg has been applied to the guest list. */

@@ -189,8 +189,8 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 }
 
 /*
- * Keep guest.direct_io set unless this host has the authoritative definition and no other QEMU
- * process can exist for the guest.
+ * Clear guest.direct_io only if this host has the authoritative definition and no other QEMU
+ * process can exist for the guest. Otherwise, the guest may use direct I/O elsewhere.
  */
 bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status)
 {

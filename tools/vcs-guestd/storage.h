@@ -132,7 +132,8 @@ enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host)
 /*
  * Pause locks: the daemon's own POSIX lock on each writable image of a paused guest. QEMU unlocks
  * all images after it has written the guest's memory to another host or to a file, and relocks them
- * only on resume. Without pause locks, the unlocked images would appear to have been replaced.
+ * only on resume. A failover takes an unlocked image to mean that the guest had switched to another
+ * image, and is refused. Pause locks prevent that.
  *
  * @slot is the guest's index in the guest list. Errors are ignored: at worst, a failover is
  * refused.
@@ -160,8 +161,8 @@ bool images_check_before_boot(const struct shared_mounts *shared, const char *na
 			      char *error);
 /*
  * Returns true if the failed @host was no longer writing to an image that the guest file @xml marks
- * as open. Ignores the disks that other checks reject, because the error messages of those checks
- * can name the new image.
+ * as open. Ignores the disks that other checks will reject, because those checks give a better
+ * error message that can name the new image.
  */
 bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
 			  uint32_t host);

@@ -4,9 +4,9 @@
  * the disks, and keeps paths without a reservation key out of multipath.
  *
  * Each pass compares sysfs with the state of vcs_reserve, so the daemon need not track events. The
- * lease does not depend on this daemon. Fencing depends on the daemon only after the daemon has
- * removed all paths to a disk from multipath: the disk is then considered lost until the daemon
- * restores a path.
+ * lease does not depend on this daemon. Neither does fencing, with one exception: if the daemon has
+ * removed all paths to a disk from multipath, the disk is considered lost until the daemon restores
+ * a path.
  */
 #include <err.h>
 #include <errno.h>
@@ -71,7 +71,7 @@ static int add_path(const struct vcs_reserve_disk *disk, const struct path *path
 	};
 	int state;
 
-	/* A pass can take long enough for another disk to get the name of a deleted path. */
+	/* Since the pass began, the path may have been deleted and its device name reused. */
 	if (!path_is_unchanged(path))
 		return -ENOENT;
 	state = ioctl(device, VCS_RESERVE_ADD_PATH, &arg);

@@ -13,7 +13,7 @@
 #include "setup_check.h"
 #include "transport.h"
 
-/* Appliances change the vendor name of LIO, but many keep LIO's IEEE company ID. */
+/* Appliances based on LIO change the vendor name, but many keep LIO's IEEE company ID. */
 #define LIO_VENDOR	"LIO-ORG"
 #define LIO_WWID_PREFIX	"naa.6001405"
 

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Unfences a disk: checks the existing keys, registers the local key on one path, tests that the
- * disk can fence, and takes the reservation. vcs_reserve then registers the other paths. R2 to R7
- * are rules in Documentation/internals/reserve.rst.
+ * disk can fence, and takes the reservation. vcs_reserve then registers the other paths.
  *
  * The daemon may stall or be killed at any step, and a late REGISTER must not undo a fence. A fence
  * succeeds only by removing the key. If the key is already on the disk, the daemon therefore sends
  * a REGISTER that fails unless the key is still registered. If the key is not on the disk, a
- * majority of the nodes must first confirm that no fence has removed the key. R5 has the details,
- * and lists the remaining cases.
+ * majority of the nodes must first confirm that no fence has removed the key. The manual has the
+ * details and the remaining cases (reserve.rst, R5).
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -107,7 +106,7 @@ static const struct node *find_node(const struct node_set *set, uint32_t nodeid)
 	return NULL;
 }
 
-/* Fail if @key belongs to another cluster or to a duplicate of this node (R7). */
+/* Fail if @key belongs to another cluster or to a host with this node's ID (reserve.rst, R7). */
 static bool check_key_owner(struct attempt *attempt, uint64_t key)
 {
 	const struct vcs_reserve_disk *disk = attempt->disk;
@@ -126,7 +125,7 @@ static bool check_key_owner(struct attempt *attempt, uint64_t key)
 		return attempt_fail(attempt,
 				    "node ID %u of another cluster that is also named %s has registered key %#llx",
 				    nodeid, disk->cluster, (unsigned long long)key);
-	/* The disk counts must match, or one node would fence on only some of the disks (R3). */
+	/* With different disk counts, a node would fence on only some disks (reserve.rst, R3). */
 	if (!(disk->flags & VCS_RESERVE_DISK_LIST_AGREED) && diff & VCS_RESERVE_KEY_DISKS)
 		return attempt_fail(attempt,
 				    "{node %u} lists %u disks, but this node lists %u; the disk lists must be identical",
@@ -217,7 +216,7 @@ static bool wait_for_majority_confirmation(struct attempt *attempt, int device,
 /*
  * Register this node's key. If the path already has a key, replace that key only if it belongs to
  * this host. Any other key on this path belongs to a cloned host that has the same initiator name.
- * Replacing that key would cut off the other host's access (R7).
+ * Replacing that key would cut off the other host's access (reserve.rst, R7).
  */
 static bool register_key(struct attempt *attempt)
 {
@@ -237,7 +236,7 @@ static bool register_key(struct attempt *attempt)
 
 /*
  * Return true if this node's key is already on the disk, so that another node could fence this node
- * now. Fences ignore a disk that is still being added to the cluster (R3).
+ * now. Fences ignore a disk that is still being added to the cluster (reserve.rst, R3).
  */
 static bool own_key_can_be_preempted(const struct attempt *attempt)
 {
@@ -251,7 +250,7 @@ static bool own_key_can_be_preempted(const struct attempt *attempt)
 
 /*
  * Check that this node's key is registered on this path. An interrupted attempt to unfence may
- * continue only on the path on which that attempt registered the key (R5).
+ * continue only on the path on which that attempt registered the key (reserve.rst, R5).
  */
 static bool check_path_has_key(struct attempt *attempt)
 {
@@ -260,7 +259,7 @@ static bool check_path_has_key(struct attempt *attempt)
 
 	if (err != -EBADE)
 		return check_command_result(attempt, err);
-	/* If an earlier path has failed, keep that error: the failed path may have the key. */
+	/* If unfencing failed on an earlier path, keep that error: the key may be on that path. */
 	if (attempt->result == UNFENCE_FAILED)
 		return false;
 	return attempt_fail(attempt,
@@ -269,7 +268,7 @@ static bool check_path_has_key(struct attempt *attempt)
 
 /*
  * Test for PREEMPT AND ABORT by preempting a key that no node can have. A disk that implements the
- * command reports a reservation conflict (R2).
+ * command reports a reservation conflict (reserve.rst, R2).
  */
 static bool check_preempt_supported(struct attempt *attempt)
 {

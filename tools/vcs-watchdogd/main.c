@@ -25,8 +25,9 @@
 #define PING_MS	250
 #define IDLE_MS	60000
 /*
- * Time after which a fence test creates WATCHDOG_TOO_SLOW_FILE. vcsctl probes the node every 250 ms
- * and fails the test at WATCHDOG_LIMIT_MS; the file must be on disk by then.
+ * If the watchdog has not fired this long into a fence test, create WATCHDOG_TOO_SLOW_FILE. vcsctl
+ * probes the node every 250 ms and fails the test at WATCHDOG_LIMIT_MS; the file must be on disk by
+ * then.
  */
 #define DISTRUST_MS	(WATCHDOG_LIMIT_MS - 400)
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * An advisory cluster-wide lock, implemented as a group. The listener is never marked dirty, so
- * killing the process does not get the node fenced. A separate thread runs the listener's
- * callbacks, so the lock holder may block without stalling the group.
+ * An advisory cluster-wide lock, implemented as a group. The listener never calls
+ * vcs_listener_set_dirty(), so the node is not fenced if the process is killed. A separate thread
+ * runs the listener's callbacks, so the lock holder may block without stalling the group.
  */
 #include <errno.h>
 #include <poll.h>
@@ -24,7 +24,8 @@ uint32_t group_oldest_member(const struct vcs_change *change)
 	return oldest->nodeid;
 }
 
-static void lock_on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
+static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
+			   void *arg)
 {
 	struct cluster_lock *lock = arg;
 
@@ -33,13 +34,13 @@ static void lock_on_start(struct vcs_listener *listener, const struct vcs_change
 	vcs_listener_done(listener, change->id, 0);
 }
 
-static void lock_on_stop(struct vcs_listener *listener, void *arg)
+static void on_group_stop(struct vcs_listener *listener, void *arg)
 {
 	(void)arg;
 	vcs_listener_stopped(listener);
 }
 
-static void lock_on_ended(struct vcs_listener *listener, int error, void *arg)
+static void on_group_ended(struct vcs_listener *listener, int error, void *arg)
 {
 	struct cluster_lock *lock = arg;
 
@@ -103,8 +104,8 @@ int cluster_lock_try(struct vcsctl *ctl, struct cluster_lock *lock, const char *
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
 	};
 	static const struct vcs_listener_ops ops = {
-		.size = sizeof(ops), .stop = lock_on_stop, .start = lock_on_start,
-		.ended = lock_on_ended,
+		.size = sizeof(ops), .stop = on_group_stop, .start = on_group_start,
+		.ended = on_group_ended,
 	};
 	struct vcs_error e;
 	int ret;

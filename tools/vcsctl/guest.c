@@ -608,7 +608,7 @@ static int take_drain_lock_and_check_quorum(struct vcsctl *ctl, const char *clus
 	return check_quorum_after_leave(ctl, cluster);
 }
 
-/* Release the drain lock and wait for its listener to unregister, or the leave would fail. */
+/* Release the drain lock. Wait until its listener is gone, because a listener blocks the leave. */
 static void release_drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;

@@ -100,8 +100,8 @@ static void print_subcommands(const char *noun, FILE *out)
 /*
  * Rank @cmd as a suggestion for the unknown command "@first @second". Lower is better, and INT_MAX
  * means unrelated. The rank is based on the edit distance from @first to the command's noun or
- * subcommand, whichever is closer. Among the commands of one noun, a subcommand that resembles
- * @second ranks best. If the noun was misspelled, "list" ranks next.
+ * subcommand, whichever is closer. Among the commands with the same noun, a subcommand that
+ * resembles @second ranks best. If the noun was misspelled, "list" ranks next.
  */
 static int suggestion_rank(const struct vcsctl_cmd *cmd, const char *first, const char *second)
 {

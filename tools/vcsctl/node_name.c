@@ -321,7 +321,7 @@ static bool normalize_address(const char *text, char *address)
 	       inet_ntop(family, &addr, address, INET6_ADDRSTRLEN);
 }
 
-/* Search the view too: there may be no nodelist, or a member may still use its old address. */
+/* Also search the members' addresses: there may be no nodelist, or a member may use an old one. */
 static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directory *dir,
 				   const char *address, struct matches *matches)
 {
@@ -341,7 +341,7 @@ static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directo
 	json_decref(members);
 }
 
-/* The input "node1" matches the node "node1.example.org", but not vice versa. */
+/* @text may omit the domain of the node's name, but must not add one. */
 static bool known_node_has_name(const struct known_node *node, const char *text)
 {
 	size_t len = strlen(text);

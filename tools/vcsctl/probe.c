@@ -297,7 +297,7 @@ bool address_responds_to_ping(const struct link_addr *addr, int size)
 /* Open a socket that receives cman packets on any port, by matching their magic number. */
 static int heartbeat_socket_open(int family)
 {
-	/* Swap the magic number, because BPF loads packet data as big-endian. */
+	/* Byte-swap the magic number, because BPF loads packet data as big-endian. */
 	return raw_socket_open(family, IPPROTO_UDP, sizeof(struct udphdr), UINT32_MAX,
 			       bswap_32(CMAN_MAGIC), sizeof(union raw_header));
 }
@@ -440,7 +440,7 @@ static void dlm_probe_update_inbound_state(struct dlm_probe *probe,
 			probe->inbound[i] = state;
 }
 
-/* Request a TCP SYN from each peer whose SYN has not arrived. Returns false if none is missing. */
+/* Ask each peer whose TCP SYN has not arrived to send one. Returns false if all have arrived. */
 static bool dlm_probe_send_requests(const struct dlm_probe *probe)
 {
 	bool any = false;

@@ -135,7 +135,9 @@ bool vcsctl_is_suspect(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name);
 /* Returns the member's JSON object, or NULL if @nodeid is not in the current view. */
 json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Add the incarnation in @object to the request, so that a node that has rejoined is unaffected. */
+/*
+ * Limit the request to the incarnation in @object, so that it cannot hit a node that has rejoined.
+ */
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
 const char *vcsctl_incarnation_text(const json_t *object);
 /* If quorum would be lost without @node, returns the remaining votes. Otherwise, returns -1. */
@@ -162,7 +164,7 @@ struct vcsctl_wait_spec {
 	const void *arg;
 	/* Optional; called for each new cluster log entry. */
 	void (*on_log)(const json_t *event);
-	/* Optional; called before each sleep. Returns true to shorten the sleep for a retry. */
+	/* Optional; called before each sleep. Returns true to be called again soon. */
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *arg);
 	unsigned int seconds;	/* timeout; 0 for none */
 	unsigned int poll_s;	/* interval for polling the state; 0 for the default */

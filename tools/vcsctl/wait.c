@@ -83,7 +83,7 @@ static void wait_dispatch_event(struct wait_state *wait, const json_t *event)
 		spec->on_log(event);
 }
 
-static void wait_on_message(const struct vcs_message *message, void *arg)
+static void on_kernel_event(const struct vcs_message *message, void *arg)
 {
 	struct wait_state *wait = arg;
 	json_t *event;
@@ -169,7 +169,7 @@ int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec)
 	int64_t end = now_ms() + spec->seconds * 1000LL;
 
 	do {
-		if (vcs_client_dispatch(ctl->client, wait_on_message, &wait) ==
+		if (vcs_client_dispatch(ctl->client, on_kernel_event, &wait) ==
 		    -ENOBUFS)
 			wait.gap = true;
 		if (wait.code < 0 && wait.gap) {

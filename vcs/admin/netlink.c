@@ -130,8 +130,8 @@ static int parse_request_and_join(struct sk_buff *skb, struct genl_info *info)
 /*
  * Handles JOIN, and then wipes the request so that the cluster key is neither left in freed memory
  * nor echoed in an error reply. The request is parsed here, not by genetlink, so that a malformed
- * request is wiped too. A request is not wiped if genetlink rejects it before calling the handler,
- * because a capability is missing or NLM_F_DUMP is set.
+ * request is wiped too. A request is not wiped if genetlink rejects it before calling the handler
+ * (a capability is missing, or NLM_F_DUMP is set).
  */
 int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 {

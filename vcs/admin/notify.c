@@ -37,8 +37,8 @@
 #define PRINT_INTERVAL	(10 * HZ)
 
 /*
- * Rate limits for printing to the kernel log. The membership limit allows for the roughly 200
- * entries that are logged when 64 nodes are fenced.
+ * Rate limits for printing to the kernel log. The limit for the membership category allows for the
+ * roughly 200 entries that are logged when 64 nodes are fenced.
  */
 static struct ratelimit_state print_limits[VCS_LOG_CATEGORIES] = {
 	[VCS_LOG_CAT_MEMBERSHIP] = RATELIMIT_STATE_INIT(membership, PRINT_INTERVAL, 300),

@@ -5,7 +5,7 @@
  * that its child directories are tagged by network namespace.
  *
  * Directories such as nodes/ and providers/ mirror a listing, with one subdirectory per row. A
- * subdirectory stores no values. Each file in the subdirectory looks up the row when the file is
+ * subdirectory caches no values. Each file in the subdirectory looks up the row when the file is
  * read, and fails with -ENODEV if the row no longer exists.
  *
  * Locking: each mirrored directory is modified by a single work item, the cluster's notify work or

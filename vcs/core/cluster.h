@@ -138,7 +138,7 @@ struct vcs_cluster {
 	enum vcs_leave_how leave_how;
 	const char *self_evict_reason;	/* why this node must evict itself, or NULL */
 	bool leave_deferred;		/* leave waits for a state transfer or GROUP_LEAVE */
-	bool leaving;			/* set during teardown to reject new listeners */
+	bool leaving;			/* teardown has begun; new listeners are rejected */
 	bool upcalls_closed;		/* set during teardown to reject provider upcalls */
 	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster to end */
 

@@ -2,11 +2,11 @@
 /*
  * Tracking of the node incarnations on this host.
  *
- * A joining node asserts that its earlier incarnations are not doing I/O and will not start any.
- * The other members then do not fence those incarnations. This file checks that the assertion is
- * true, because an earlier incarnation may still be running on this host: a deleted network
- * namespace lives on while a filesystem is mounted in it. Meanwhile, a new namespace can take over
- * the node's address and use the same storage.
+ * A joining node can assert that its earlier incarnations have stopped all I/O for good. The other
+ * members then do not fence those incarnations. This file checks that the assertion is true,
+ * because an earlier incarnation may still be running on this host: a deleted network namespace
+ * lives on while a filesystem is mounted in it. Meanwhile, a new namespace can take over the node's
+ * address and use the same storage.
  *
  * Locking: incarnations_lock, a leaf spinlock, protects load_id, the history, the list of
  * incarnations of all network namespaces, and each struct vcs_incarnation on that list.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Storage for the cluster log. Entries are numbered consecutively from 1, so a reader can detect
- * which entries it has missed. The log is tied to the cluster name, so the reason for an eviction
- * is still available after the node has rejoined.
+ * which entries it has missed. A later join under the same cluster name continues the same log, so
+ * the reason for an eviction is still available after the node has rejoined.
  *
  * Each category keeps its newest VCS_LOG_ENTRIES entries, so that repeated fence attempts or
  * rejections cannot overwrite the reason why a node was fenced.
@@ -82,7 +82,7 @@ enum vcs_log_category vcs_log_code_category(enum vcs_log_code code)
 	}
 }
 
-static struct vcs_log_entry *log_entry_at(struct vcs_log_ring *ring, int category, u64 nr)
+static struct vcs_log_entry *ring_entry_at(struct vcs_log_ring *ring, int category, u64 nr)
 {
 	return &ring->entries[category * VCS_LOG_ENTRIES + nr % VCS_LOG_ENTRIES];
 }
@@ -97,8 +97,8 @@ static bool entry_is_repeat(const struct vcs_log_entry *prev,
 }
 
 /* Counts the recent duplicates of @entry; 0 unless @entry logs a fence attempt or a rejection. */
-static u32 log_repeat_count_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
-				   const struct vcs_log_entry *entry)
+static u32 ring_nr_duplicates_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
+				     const struct vcs_log_entry *entry)
 {
 	const struct vcs_log_entry *prev;
 	u64 nr = ring->nr[category], back;
@@ -106,7 +106,7 @@ static u32 log_repeat_count_locked(struct vcs_log_ring *ring, enum vcs_log_categ
 	if (category != VCS_LOG_CAT_FENCING && category != VCS_LOG_CAT_REFUSED)
 		return 0;
 	for (back = 1; back <= min_t(u64, nr, REPEAT_WINDOW_ENTRIES); back++) {
-		prev = log_entry_at(ring, category, nr - back);
+		prev = ring_entry_at(ring, category, nr - back);
 		if (entry_is_repeat(prev, entry))
 			return prev->count;
 	}
@@ -121,26 +121,26 @@ void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry)
 
 	spin_lock_irqsave(&ring->lock, flags);
 	entry->seq = ring->next++;
-	entry->count = 1 + log_repeat_count_locked(ring, category, entry);
-	*log_entry_at(ring, category, ring->nr[category]++) = *entry;
+	entry->count = 1 + ring_nr_duplicates_locked(ring, category, entry);
+	*ring_entry_at(ring, category, ring->nr[category]++) = *entry;
 	spin_unlock_irqrestore(&ring->lock, flags);
 }
 
 /* Returns the oldest entry in @category with seq >= @seq, or NULL. */
-static const struct vcs_log_entry *log_find_from_seq_locked(struct vcs_log_ring *ring,
-							    int category, u64 seq)
+static const struct vcs_log_entry *ring_find_by_seq_locked(struct vcs_log_ring *ring,
+							   int category, u64 seq)
 {
 	u64 end = ring->nr[category], high = end, middle;
 	u64 low = end > VCS_LOG_ENTRIES ? end - VCS_LOG_ENTRIES : 0;
 
 	while (low < high) {
 		middle = low + (high - low) / 2;
-		if (log_entry_at(ring, category, middle)->seq < seq)
+		if (ring_entry_at(ring, category, middle)->seq < seq)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	return low < end ? log_entry_at(ring, category, low) : NULL;
+	return low < end ? ring_entry_at(ring, category, low) : NULL;
 }
 
 bool vcs_log_read(struct vcs_cluster *cluster, u64 seq, struct vcs_log_entry *entry)
@@ -152,7 +152,7 @@ bool vcs_log_read(struct vcs_cluster *cluster, u64 seq, struct vcs_log_entry *en
 
 	spin_lock_irqsave(&ring->lock, flags);
 	for (category = 0; category < VCS_LOG_CATEGORIES; category++) {
-		found = log_find_from_seq_locked(ring, category, seq);
+		found = ring_find_by_seq_locked(ring, category, seq);
 		if (found && (!first || found->seq < first->seq))
 			first = found;
 	}

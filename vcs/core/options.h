@@ -12,7 +12,7 @@ enum vcs_on_eviction {
 	VCS_ON_EVICTION_STOP,
 	VCS_ON_EVICTION_REBOOT,
 	VCS_ON_EVICTION_PANIC,
-	/* reboot if a listener has self_fence set, otherwise stop */
+	/* reboot if a listener has self_fence set, otherwise like VCS_ON_EVICTION_STOP */
 	VCS_ON_EVICTION_DEFAULT,
 };
 
@@ -20,7 +20,7 @@ enum vcs_on_eviction {
 enum vcs_timeout_policy {
 	VCS_TIMEOUT_POLICY_REPORT,
 	VCS_TIMEOUT_POLICY_EVICT,	/* self-evict if a local listener blocks its group */
-	/* like EVICT; if quorate, also fence members that do not stop within callback_timeout */
+	/* like EVICT; if quorate, also fence members whose listeners do not stop in time */
 	VCS_TIMEOUT_POLICY_FENCE,
 };
 

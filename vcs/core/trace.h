@@ -81,7 +81,7 @@ TRACE_EVENT(vcs_member,
 		  __get_str(event), __get_str(reason))
 );
 
-/* A fence changed state. @step is the new state, and @actor is the node that runs the fence. */
+/* A fence changed state. @step is the new state, and @actor is the fence actor's node ID. */
 TRACE_EVENT(vcs_fence,
 	TP_PROTO(const char *cluster, u32 nodeid, u64 incarnation,
 		 const char *step, u32 actor, const char *text),

@@ -142,7 +142,7 @@ static int view_reject(const char **reason, const char *text, int err)
 	return err;
 }
 
-/* Checks the generation, quorum and members of @update, without reference to the previous view. */
+/* Checks the generation, quorum and members of @update, without comparing it to the old view. */
 static int check_view_fields(const struct vcs_view_update *update, const char **reason)
 {
 	const struct vcs_member *m;

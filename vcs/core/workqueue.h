@@ -8,7 +8,7 @@
 
 #include <linux/workqueue.h>
 
-/* To avoid deadlock, a work item may wait only for work on a queue listed above its own. */
+/* To avoid deadlock, a work item may wait only for work on a queue declared before its own. */
 extern struct workqueue_struct *vcs_callback_wq;	/* listener callbacks */
 /* runs the core's state machines, which must not flush other work */
 extern struct workqueue_struct *vcs_wq;

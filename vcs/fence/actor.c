@@ -26,17 +26,17 @@
 /* Range of the retry delay after all members that can fence have tried and failed. */
 #define BACKOFF_MIN_MS	1000
 #define BACKOFF_MAX_MS	10000
-/* Extra time for an actor to start or finish its fence attempt before the attempt times out. */
+/* Extra time for a fence actor to start or finish its attempt before the attempt times out. */
 #define ACTOR_GRACE_MS	3000
 /*
- * When a fence attempt times out, the member that would become the next actor sends FENCE_TIMEOUT
- * first. All other members wait this much longer.
+ * When a fence attempt times out, the member that would become the next fence actor sends
+ * FENCE_TIMEOUT first. All other members wait this much longer.
  */
 #define BYSTANDER_GRACE_MS	1000
 #define WARN_INTERVAL_MS	30000
 /* Delay the warning that no member can fence, as FENCE_CAPABLE messages may still be in flight. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
-/* Resend FENCE_BEGIN with a longer timeout if an attempt will overrun by more than this. */
+/* Resend FENCE_BEGIN with a longer timeout if an attempt may overrun its timeout by this much. */
 #define EXTEND_MIN_MS	1500
 
 #define for_each_op(op, fencing)					\
@@ -120,7 +120,7 @@ static void fence_op_record_result_locked(struct vcs_fence_job *job)
 				    op->nodeid, op->incarnation);
 	if (entry)
 		entry->local.attempts += job->attempts;
-	/* Without quorum, do not report a failure; the attempt is repeated once quorate. */
+	/* Without quorum, do not report a failure; repeat the attempt when quorum returns. */
 	if (job->result != VCS_FENCE_SUCCESS && !actor_may_fence_locked(job->cluster))
 		op->state = VCS_FENCE_OP_FREE;
 	else
@@ -138,7 +138,7 @@ static const struct vcs_fence_job_ops fence_op_job_ops = {
 	.done_locked = fence_op_record_result_locked,
 };
 
-/* Send the target's lease time to all members, so that any member can report the expiry. */
+/* Send the target's lease time to all members, so that any of them can report the lease expiry. */
 static int fence_op_send_lease_time_locked(struct vcs_fencing *fencing,
 					   const struct vcs_fence_op *op)
 {
@@ -274,7 +274,7 @@ static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
 			       const struct vcs_fence_entry *entry)
 {
 	const struct vcs_member *next = vcs_fence_list_next_actor(&fencing->list, entry);
-	/* Time without quorum does not count towards the timeout: no actor can fence then. */
+	/* Time without quorum does not count towards the timeout, as fencing needs quorum. */
 	u64 deadline = max(entry->local.since_ms, fencing->may_act_since_ms) +
 		       ACTOR_GRACE_MS;
 
@@ -346,7 +346,7 @@ static u64 actor_advance_fence_locked(struct vcs_fencing *fencing,
 	return fence_op_start_after_backoff_locked(fencing, entry);
 }
 
-/* Advertise whether this node can fence, so that an actor can be chosen when a node fails. */
+/* Advertise whether this node can fence, so that a fence actor can be chosen when a node fails. */
 static void advertise_can_fence_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;

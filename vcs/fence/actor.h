@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Fence operations that the local node executes as the actor. */
+/* Fence operations that the local node executes as the fence actor. */
 #ifndef _VCS_FENCE_ACTOR_H
 #define _VCS_FENCE_ACTOR_H
 

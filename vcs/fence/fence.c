@@ -142,9 +142,9 @@ static void add_fences_for_failed_nodes_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * Start a timer for the expiry of the target's lease. The target cannot renew its lease after a
- * storage fence. The timer starts after that fence, so the timer cannot expire before the lease
- * does (reserve.rst, R6).
+ * Start a timer for the expiry of the target's lease. The timer starts after the storage fence,
+ * when the target can no longer renew its lease, so the timer cannot expire before the lease does
+ * (reserve.rst, R6).
  */
 static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation,
 					   u32 ms)
@@ -355,7 +355,7 @@ static int sync_send_fence_entry_locked(struct vcs_cluster *cluster, u64 generat
 
 /*
  * Send the fence list to the new members. The SYNC_CAPABLE messages go first, because a receiver
- * that applied them after the list entries could assign a different actor to an entry.
+ * that applied them after the list entries could assign a different fence actor to an entry.
  */
 static int fence_send_state_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
@@ -513,9 +513,9 @@ static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Without quorum, ignore the fence attempts of other members. An actor stops fencing when it loses
- * quorum, but cannot update the fence list until quorum returns. The actor's stale attempt would
- * otherwise block the join of a node whose vote is needed for quorum.
+ * Without quorum, ignore the fence attempts of other members. A fence actor stops fencing when it
+ * loses quorum, but cannot update the fence list until quorum returns. The stale attempt in the
+ * list would otherwise block the join of a node whose vote is needed for quorum.
  */
 bool vcs_node_is_being_fenced_locked(struct vcs_cluster *cluster, u32 nodeid)
 {

@@ -52,7 +52,7 @@ struct vcs_fence_info {
 	u64 since_ms;
 	u32 left_ms;		/* time until the running local method times out, or 0 */
 	u32 nodeid;
-	u32 actor;		/* node ID of the actor; 0 if no member can fence */
+	u32 actor;		/* node ID of the fence actor; 0 if no member can fence */
 	u32 attempts;		/* number of fence method calls made by this node */
 	enum vcs_fence_state state;
 	bool prequorum;		/* this is a pre-quorum fence, requested by the provider */

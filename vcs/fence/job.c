@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fence jobs. A job calls the configured fence methods in order, each with a timeout, until a
- * method explicitly reports success (safety.rst, S3) or all methods have been tried.
+ * Fence jobs. A job calls the configured fence methods in order, each with a timeout, until all
+ * have been tried or one explicitly reports success (safety.rst, S3).
  *
  * Each job is driven by one work item. The work runs at the method's deadline, when the method
  * replies, and when the job may have become obsolete. If a reply races with a timeout, job.lock
@@ -114,7 +114,7 @@ static void job_end_method_call(struct vcs_fence_job *job, const char *reason)
 
 	/*
 	 * Keep accepting replies until cancel() returns. Until then, the fence daemon can still
-	 * report a result and get an acknowledgment, so that result must not be dropped.
+	 * report a result and have it acknowledged, and an acknowledged result must not be dropped.
 	 */
 	if (!job_method_has_replied(job))
 		method->cancel(&job->request);

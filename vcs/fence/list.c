@@ -56,7 +56,7 @@ bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 n
 /*
  * If @incarnation has no fence list entry, either that incarnation never needed a fence or its
  * entry has been dropped. Without the entry, there is no way to tell which of the node's other
- * incarnations are earlier. So require all of the node's fences to be complete.
+ * incarnations are earlier, so in that case require all of the node's fences to be complete.
  */
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok)

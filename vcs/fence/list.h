@@ -4,9 +4,9 @@
  * messages change the list, so it is identical on all members. The code uses no locks, allocation
  * or clock, and also runs in the simulator.
  *
- * A member is "capable" if it has a fence method that is ready. The actor of a pending entry is
- * initially the capable member with the lowest node ID. After each failed attempt, the next capable
- * member in node ID order becomes the actor.
+ * A member is "capable" if it has a fence method that is ready. The fence actor of a pending entry
+ * is initially the capable member with the lowest node ID. After each failed attempt, the next
+ * capable member in node ID order takes over.
  *
  * The capacity is fixed so that a view change needs no memory. There is space for one pending entry
  * per possible member, plus a history of completed fences. A pending entry is never dropped. If the
@@ -37,12 +37,12 @@ struct vcs_fence_entry {
 	u64 order;		/* sort key; see vcs_fence_sort_key() */
 	u64 actor_incarnation;
 	u32 nodeid;
-	u32 actor;		/* node ID of the actor; 0 if no member can fence */
-	u32 last_actor;		/* actor of the last unsuccessful attempt */
+	u32 actor;		/* node ID of the fence actor; 0 if no member can fence */
+	u32 last_actor;		/* fence actor of the last unsuccessful attempt */
 	u32 attempt;		/* sequence number of the current attempt */
 	u32 failures;		/* number of attempts that failed or timed out */
-	u32 time_ms;		/* maximum duration of the attempt, set by the actor */
-	enum vcs_fence_state state;	/* CLAIMED once the actor has begun its attempt */
+	u32 time_ms;		/* maximum duration of the attempt, set by the fence actor */
+	enum vcs_fence_state state;	/* CLAIMED once the current attempt has begun */
 	bool storage_fenced;	/* the target has lost storage access but may be running */
 	bool changed;		/* modified since the last notification about this entry */
 	char reason[VCS_REASON_MAX + 1];
@@ -82,7 +82,7 @@ struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
 /* Return the latest entry of @nodeid whose target is not known to be powered off, or NULL. */
 struct vcs_fence_entry *vcs_fence_list_find_last_pending(struct vcs_fence_list *list,
 							 u32 nodeid);
-/* True if an actor has started to fence any incarnation of @nodeid. */
+/* True if any member has started to fence any incarnation of @nodeid. */
 bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 nodeid);
 /*
  * True if the fences of @incarnation and of all earlier incarnations of @nodeid are complete.
@@ -92,7 +92,7 @@ bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 n
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok);
 
-/* Apply a new view. Selects a new actor for each pending fence whose actor has departed. */
+/* Apply a new view. Reassigns each pending fence whose fence actor has departed. */
 void vcs_fence_list_apply_view(struct vcs_fence_list *list, const struct vcs_view *view);
 /* Add a pending entry unless it already exists. Returns the entry, or NULL on overflow. */
 struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
@@ -100,15 +100,15 @@ struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 					   u64 order, const char *reason);
 void vcs_fence_list_set_can_fence(struct vcs_fence_list *list, u32 nodeid, bool capable);
 /*
- * Record that actor @from began or extended @attempt. Returns false if @from is not the entry's
- * actor or @attempt is not the entry's current attempt.
+ * Record that node @from began or extended @attempt. Returns false if @from is not the entry's
+ * fence actor or @attempt is not the entry's current attempt.
  */
 bool vcs_fence_list_begin_attempt(struct vcs_fence_list *list, u32 nodeid,
 				  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
-/* Record that @attempt failed and select the next actor. Returns false if @attempt is stale. */
+/* Mark @attempt as failed and select the next fence actor. Returns false if @attempt is stale. */
 bool vcs_fence_list_fail_attempt(struct vcs_fence_list *list, u32 nodeid,
 				 u64 incarnation, u32 attempt);
-/* Return the member that would become the next actor, or NULL if no other member can fence. */
+/* Return the member that would be the next fence actor, or NULL if no other member can fence. */
 const struct vcs_member *
 vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 			  const struct vcs_fence_entry *entry);

@@ -7,14 +7,15 @@
  * request for incarnation 0 applies to all incarnations of the node that started before the
  * request.
  *
- * These fences are local, with no actor selection and no agreed messages. Each fence method runs at
- * most once. The provider receives the result and may repeat its request. A request is valid only
- * in the view in which it was made. A successful power fence is remembered for that view, so that a
- * member is not powered off twice. The next view reports the fence to all members.
+ * These fences are local, so no fence actor is chosen and no agreed messages are sent. Each fence
+ * method runs at most once. The provider receives the result and may repeat its request. A request
+ * is valid only in the view in which it was made. A successful power fence is remembered for that
+ * view, so that a member is not powered off twice. The next view reports the fence to all members.
  *
- * A storage-fenced node could still vote, so the target must be powered off. The exception is a
- * two-node cluster, where the target can regain quorum only by fencing this node. In that cluster,
- * storage fencing is sufficient if the method guarantees that only one node wins the fence race.
+ * The target must normally be powered off, because a storage-fenced node could still vote. The
+ * exception is a two-node cluster, where the target can regain quorum only by fencing this node. In
+ * that cluster, storage fencing is sufficient if the method guarantees that only one node wins the
+ * fence race.
  *
  * If a suspect member becomes reachable again before the fence agent has powered it off, the fence
  * is cancelled. If the link fails again soon afterwards, the next fence is not cancelled, so that a
@@ -319,7 +320,7 @@ void vcs_prequorum_cancel_obsolete_locked(struct vcs_fencing *fencing)
 
 /*
  * Return the pre-quorum fence slot for @incarnation. If there is none, recycle the least recently
- * used idle slot. Returns NULL if all slots are busy.
+ * used slot that has no running job or pending reply. Returns NULL if all slots are busy.
  */
 static struct vcs_prequorum *prequorum_find_or_recycle_slot(struct vcs_fencing *fencing, u32 nodeid,
 							    u64 incarnation)

@@ -23,7 +23,7 @@ enum vcs_fence_op_state {
 	VCS_FENCE_OP_REPORTING,	/* waiting for FENCE_RESULT to be delivered */
 };
 
-/* A fence attempt for which the local node is the actor; see actor.c. */
+/* A fence attempt for which the local node is the fence actor; see actor.c. */
 struct vcs_fence_op {
 	struct vcs_fence_job job;
 	enum vcs_fence_op_state state;
@@ -75,7 +75,7 @@ struct vcs_fencing {
 	struct vcs_prequorum prequorum[VCS_PREQUORUM_MAX];
 	struct vcs_unfencing unfencing;
 	struct delayed_work actor;
-	struct delayed_work expiry;	/* expires idle pre-quorum fences */
+	struct delayed_work expiry;	/* expires pre-quorum fences that are not retried */
 	u64 capable_generation;	/* generation in which FENCE_CAPABLE was last sent */
 	bool capable_sent;	/* the value that this node last advertised in FENCE_CAPABLE */
 	u64 may_act_since_ms;	/* when actor_may_fence_locked() became true; 0 while false */

@@ -3,15 +3,15 @@
  * Unfencing and lease renewal.
  *
  * Some fence methods need the target to be prepared in advance; for example, persistent
- * reservations need the node's key on the disk. Unfencing is this preparation. Unfencing runs only
- * after the node has become a member, because unfencing also restores a fenced node's access to
- * storage. The node joins no group until unfencing is complete (reserve.rst, R1).
+ * reservations need the node's key on the disk. Unfencing is this preparation. Unfencing also
+ * restores a fenced node's access to storage, so it must not run until the cluster has admitted the
+ * node as a member. The node joins no group until unfencing is complete (reserve.rst, R1).
  *
  * The disk list names the disks on which the node is unfenced. The join options give the initial
  * list, and user space supplies the list that belongs to each later nodelist.
  *
- * Locking: cluster.lock. Methods are called without the lock. The calls come from the actor work
- * and, once that work has been cancelled, from the leave path.
+ * Locking: cluster.lock. Methods are called without the lock. The calls come from actor_work() and,
+ * once that work has been cancelled, from the leave path.
  */
 #include <linux/export.h>
 #include <linux/ktime.h>

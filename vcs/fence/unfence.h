@@ -19,7 +19,7 @@ struct vcs_unfence_method {
 /* Unfencing and lease state of a cluster. Protected by cluster.lock. */
 struct vcs_unfencing {
 	struct vcs_unfence_method methods[VCS_FENCE_METHODS_MAX];
-	/* current disk list, set by the actor work; if NULL, options.disks applies */
+	/* current disk list, set by actor_work(); if NULL, options.disks applies */
 	char *disks;
 	char *next_disks;	/* new disk list that is not in effect yet, or NULL */
 	u64 disks_version;	/* the config_version to which the newest list belongs */
@@ -46,8 +46,8 @@ const char *vcs_current_disk_list_locked(const struct vcs_cluster *cluster);
  */
 void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, char *disks);
 /*
- * Start unfencing with each method, and apply a new disk list. Call from the actor work of a
- * quorate member, with no lock held. May sleep.
+ * Start unfencing with each method, and apply a new disk list. Call from actor_work(), with no lock
+ * held, and only while this node is a quorate member. May sleep.
  */
 void vcs_unfence_start(struct vcs_cluster *cluster);
 /* Call each method's unfence_end(). Call after the provider's leave(), with no lock held. */

@@ -72,7 +72,7 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
 	mutex_lock(&cluster->lock);
 	/*
 	 * Set has_completed_start even if the start was aborted, because the consumer may ignore
-	 * -ESTALE and resume its work.
+	 * -ESTALE and begin to use shared resources.
 	 */
 	if (!error)
 		st->has_completed_start = true;

@@ -2,10 +2,10 @@
 /*
  * Registration and unregistration of listeners.
  *
- * A new listener is on the waiting list until this node is a member of its cluster. The listener is
- * then either rejected or attached permanently to that cluster object. If a join fails or is
- * cancelled, a waiting listener therefore keeps waiting for the next join, and does not delay the
- * teardown.
+ * A new kernel listener is on the waiting list until this node is a member of its cluster. Only
+ * then is the listener either rejected or attached permanently to that cluster object. If a join
+ * fails or is cancelled, a waiting listener therefore keeps waiting for the next join, and does not
+ * delay the teardown.
  *
  * An attached listener, other than an observer, is assumed to be doing I/O until it has
  * unregistered.
@@ -173,9 +173,9 @@ struct vcs_listener_info *vcs_listeners_list_unattached(const struct net *net, u
 /*
  * Attach a kernel listener. Reject a self_fence listener (a filesystem) if the cluster was joined
  * through a module parameter, because such a join bypasses the nodelist check. In that check,
- * vcsctl (before a join) and vcs-dlmd (before a mount) compare the nodelist with the nodelist that
- * this host last recorded in /var/lib/vcs. Without the check, deleting nodes from the nodelist by
- * hand could create a second cluster on the same storage.
+ * vcsctl (before a join) and vcs-dlmd (before a mount) compare the configured nodelist with the one
+ * that this host last recorded in /var/lib/vcs. Without the check, deleting nodes from the nodelist
+ * by hand could create a second cluster on the same storage.
  */
 static int attach_kernel_listener_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
 {

@@ -461,8 +461,8 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 /*
  * True if @group must wait for @lower, a lower-level group that is recovering from the same
  * departure. As an exception, a group that has already finished a recovery does not wait for a
- * newly created @lower. The new @lower waits for all pending fences, so @group would otherwise be
- * delayed by unrelated fences.
+ * newly created @lower. A new group waits for all pending fences, so waiting for it would let
+ * unrelated fences delay @group.
  */
 static bool group_waits_for_lower_level(const struct vcs_group *group,
 					const struct vcs_group *lower)

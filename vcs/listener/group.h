@@ -191,7 +191,8 @@ enum vcs_next_cb {
 
 /*
  * Return the next callback for the listener in @slot. @phase is the listener's phase, and @seq is
- * the recovery of its last start(). The finish() of one recovery precedes the stop() of the next.
+ * the recovery sequence number of its last start(). The finish() of one recovery precedes the
+ * stop() of the next.
  */
 enum vcs_next_cb vcs_member_next_callback(enum vcs_phase phase, u64 seq,
 					  const struct vcs_group *group,

@@ -87,8 +87,8 @@ void vcs_find_departed_with_state_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * Remove fenced incarnations from the groups (safety.rst, S4); a fenced node may still be in the
- * view. If a node is only storage-fenced but a group needs it powered off, request a power fence.
+ * Remove fenced incarnations from the groups, even if they are still in the view (safety.rst, S4).
+ * If a node is only storage-fenced but a group needs it powered off, request a power fence.
  */
 static void groups_remove_fenced_nodes_locked(struct vcs_cluster *cluster)
 {
@@ -677,7 +677,8 @@ static bool system_is_shutting_down(void)
 
 /*
  * Send GROUP_LEAVE for each local listener that has unregistered or withdrawn but still has a slot.
- * Send nothing during system shutdown, because the other members must treat this node as failed.
+ * Send nothing during system shutdown: I/O may still be in flight then, so the other members must
+ * treat this node as failed.
  */
 static void send_group_leaves_locked(struct vcs_cluster *cluster, u64 generation)
 {

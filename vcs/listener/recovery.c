@@ -156,7 +156,8 @@ static void fence_member_not_yet_stopped_locked(struct vcs_listener_state *st)
 
 	if (!slot || slot->nodeid == cluster->local_nodeid || !cluster->quorate)
 		return;
-	snprintf(reason, sizeof(reason), "blocking the recovery of %s", st->name);
+	snprintf(reason, sizeof(reason), "the target is blocking the recovery of group %s",
+		 st->name);
 	if (vcs_is_quorate_without_node_locked(cluster, slot->nodeid)) {
 		st->timed_out = !vcs_request_member_fence_locked(cluster, slot->nodeid,
 								 &slot->incarnation, reason);
@@ -164,7 +165,8 @@ static void fence_member_not_yet_stopped_locked(struct vcs_listener_state *st)
 	}
 	st->timed_out = true;
 	vcs_log(cluster, VCS_LOG_TIMEOUT, slot->nodeid, slot->incarnation,
-		"the node is %s; not fencing it, because the cluster would lose quorum", reason);
+		"the node is blocking the recovery of group %s; not fencing it, because the cluster would lose quorum",
+		st->name);
 }
 
 /* Interval for rechecking a listener that is still blocked after the callback timeout. */
@@ -346,7 +348,7 @@ void vcs_listener_evict_locked(struct vcs_listener_state *st)
 	vcs_listener_queue_ended_cb_locked(st, -ECONNABORTED);
 }
 
-/* For each failed node, log that recovery has ended, to show how long the group was blocked. */
+/* Log the end of recovery for each failed node, so the log shows how long recovery took. */
 static void log_recovered_nodes_locked(const struct vcs_listener_state *st)
 {
 	const struct vcs_change *change = &st->change->change;
@@ -360,8 +362,8 @@ static void log_recovered_nodes_locked(const struct vcs_listener_state *st)
 
 /*
  * True if a group message must be delivered before @call. Recovery messages precede finish(), and
- * ordinary messages precede stop(). A stop() during a recovery discards that recovery's messages.
- * No message has to precede start(), or any call to an inactive listener.
+ * ordinary messages precede stop(). A stop() that aborts a recovery does not wait for that
+ * recovery's messages. No message has to precede start(), or any call to an inactive listener.
  */
 static bool must_deliver_message_first_locked(const struct vcs_listener_state *st,
 					      enum vcs_call call)

@@ -12,7 +12,7 @@
 #include "core/subsys.h"
 #include "state.h"
 
-/* Status shows a wait cause once a message has been in the outbox for this long. */
+/* The listener's status reports a stall once a message has been in the outbox for this long. */
 #define OUTBOX_STALL_MS	1000
 
 #define REASON_CANNOT_REBOOT \

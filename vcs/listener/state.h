@@ -28,7 +28,7 @@ struct vcs_group_message {
 	struct list_head node;
 	u64 recovery_seq;		/* recovery in which the message was sent, or 0 */
 	u64 order;			/* outbox: per-listener sequence number */
-	u64 sent_generation;		/* outbox: view in which it was last submitted, or 0 */
+	u64 sent_generation;		/* outbox: generation of the last submission, or 0 */
 	u64 after_seq;			/* inbox: defer delivery until this recovery finishes */
 	u64 incarnation;		/* inbox: the sender's incarnation */
 	ktime_t queued;			/* outbox: when the message was queued */

@@ -27,14 +27,14 @@
 
 #define NOTIFY_RETRY_MS	20
 /*
- * Number of watchdog runs per client timeout. The watchdog counts its runs instead of measuring
- * elapsed time, so that pausing a VM does not make the client time out.
+ * Number of watchdog runs per client timeout. The watchdog work counts its runs instead of
+ * measuring elapsed time, so that pausing a VM does not make the client time out.
  */
 #define WATCHDOG_TICKS	10
 
 /* The client's progress, which lags behind the listener's phase while a callback is pending. */
 enum client_state {
-	CLIENT_NEW,		/* replaced an earlier client; has not received a stop callback */
+	CLIENT_NEW,		/* took over from another client; has not received a stop yet */
 	CLIENT_STOPPING,	/* has received a stop callback */
 	CLIENT_STOPPED,		/* has completed the stop, or has never started */
 	CLIENT_STARTED,		/* has fetched a start callback */
@@ -870,8 +870,8 @@ u32 vcs_unregister_clientless_listeners(struct vcs_cluster *cluster)
 		mutex_lock(&user->client_lock);
 		if (user_has_no_client(user)) {
 			/*
-			 * The exited client's I/O may continue, so the other members must fence
-			 * this incarnation (safety.rst, S5).
+			 * I/O that the exited client started may continue, so the other members
+			 * must fence this incarnation (safety.rst, S5).
 			 */
 			vcs_incarnation_mark_io_in_flight(cluster);
 			user_listener_unregister(user);

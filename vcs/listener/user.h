@@ -8,7 +8,7 @@
  * network interface. A client with persistent state is called dirty. If a dirty client exits and is
  * not replaced within the timeout, this node leaves the cluster and is fenced. The same happens if
  * a dirty client does not respond to a pending callback in time. If the client is not dirty, its
- * listener is only unregistered.
+ * listener is unregistered and the node stays a member.
  *
  * Call these functions in process context, with no lock held.
  */
@@ -24,7 +24,7 @@ struct vcs_user_options {
 	bool storage_fence_ok;		/* see struct vcs_listener */
 	bool self_fence;		/* see struct vcs_listener */
 	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
-	/* once the client has fetched a start callback, its exit requires recovery */
+	/* the client's exit requires recovery, provided it has fetched a start callback */
 	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
 };

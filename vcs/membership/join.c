@@ -6,9 +6,10 @@
  * VCS_CLUSTER_LEFT and is unregistered in a single critical section of that lock. cluster.lock
  * protects everything else; join_work drops cluster.lock to load a module or call the provider.
  *
- * Teardown does not wait for join_work in the LOADING state. Waiting could deadlock: namespace exit
- * waits for the teardown, and the module being loaded may wait for namespace exit. Not waiting is
- * safe, because in that state join_work holds only a reference to the cluster.
+ * Teardown does not wait for join_work while the cluster is in the LOADING state. Waiting could
+ * deadlock: namespace exit waits for the teardown, and the module being loaded may wait for
+ * namespace exit. Not waiting is safe, because in that state join_work has not called the provider
+ * and has its own reference to the cluster.
  */
 #include <linux/capability.h>
 #include <linux/mm.h>

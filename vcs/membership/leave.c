@@ -181,7 +181,7 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 	if (!force && !cluster->joining &&
 	    cluster->state == VCS_CLUSTER_MEMBER && leave_must_wait_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"leave requested; waiting for the state transfer to the other members");
+			"leave requested; waiting for pending messages to reach the other members");
 		cluster->leave_deferred = true;
 		vcs_cluster_queue_leave_work(cluster);
 		return;
@@ -415,7 +415,7 @@ static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_ou
 		return false;
 	if (unsent)
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"the state transfer to the other members did not finish within %u ms; leaving anyway",
+			"pending messages did not reach the other members within %u ms; leaving anyway",
 			LEAVE_SYNC_MS);
 	vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
 	return true;
@@ -436,7 +436,7 @@ static void teardown_begin_when_ready(struct vcs_cluster *cluster)
 	}
 }
 
-static void teardown_complete(struct vcs_cluster *cluster)
+static void teardown_finish(struct vcs_cluster *cluster)
 {
 	struct vcs_net *vn = NULL;
 
@@ -469,7 +469,7 @@ void vcs_cluster_leave_work(struct work_struct *work)
 	if (!leaving)
 		teardown_begin_when_ready(cluster);
 	else if (!joining) /* otherwise join_record_result() queues this work again */
-		teardown_complete(cluster);
+		teardown_finish(cluster);
 	vcs_cluster_put(cluster);
 }
 

@@ -216,7 +216,7 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 	if (err == -ENOMEM)
 		*reason = "out of memory; publish the same view again";
 	vcs_view_put(fresh);
-	/* Preallocate the next view. If this fails, the next view change may wait for memory. */
+	/* Preallocate the spare view. If this fails, the next view change may wait for memory. */
 	vcs_view_prealloc_spare(cluster, nr);
 	memalloc_noio_restore(noio);
 	return err;

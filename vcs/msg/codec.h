@@ -24,7 +24,7 @@ enum vcs_msg_type {
 	VCS_MSG_NONE,
 	VCS_MSG_FENCE_REQUEST,		/* request to fence an incarnation */
 	VCS_MSG_FENCE_CAPABLE,		/* whether the sender can fence other nodes */
-	VCS_MSG_FENCE_BEGIN,		/* the actor starts its fence attempt */
+	VCS_MSG_FENCE_BEGIN,		/* the fence actor has started its attempt */
 	VCS_MSG_FENCE_RESULT,		/* result of a fence attempt */
 	VCS_MSG_FENCE_TIMEOUT,		/* a fence attempt has timed out */
 	VCS_MSG_FENCE_CONFIRM,		/* an administrator confirmed the fence */

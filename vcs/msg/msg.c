@@ -9,8 +9,8 @@
  * When a view contains members that lack the replicated state, the oldest member sends the state
  * (see sync_rule.c). Until the SYNC_END for that view, all members ignore non-SYNC messages,
  * because a new member could not process them. The state therefore cannot change during the
- * transfer, even if the transfer pauses for lack of memory or outbox space. Ignored messages are
- * resent.
+ * transfer, even if the transfer pauses for lack of memory or outbox space. The senders later
+ * resend the ignored messages.
  *
  * Locking: cluster.lock. Messages are submitted without that lock, but by a single work item, so
  * the messages stay in order. outbox.lock only prevents the work from being queued after shutdown.
@@ -54,15 +54,15 @@ struct vcs_outbox {
 	struct vcs_order order;
 	/*
 	 * Describes the provider's violation of the delivery guarantees, or "" if there was none.
-	 * After a violation, the replicated state is unreliable (safety.rst, G7), so this node
-	 * applies no more messages and sends nothing but VCS_MSG_DIVERGED.
+	 * After a violation, the replicated state is unreliable, so this node applies no more
+	 * messages and sends nothing but VCS_MSG_DIVERGED (safety.rst, G7).
 	 */
 	char violation[VCS_REASON_MAX + 1];
 	bool diverged;			/* the violation must be reported to all members */
 	bool divergence_reported;	/* DIVERGED has been queued in the current view */
 	/* newest wire format that each member supports; 0 if unknown */
 	u8 max_format[VCS_MEMBERS_MAX];
-	/* a message could not be queued; notify the subsystems once the queue has drained */
+	/* a message could not be queued; notify the subsystems once the queue is empty */
 	bool needs_wakeup;
 };
 

@@ -10,15 +10,15 @@
  *   reordered message when the next message from that sender is delivered.
  * - A digest of the messages that the sender had delivered. The digest reveals that two members
  *   have delivered the messages of different senders in a different order, as soon as one of the
- *   two members sends another message. Every member of a group sends a message before a recovery
- *   starts, and another before it finishes.
+ *   two members sends another message. That is early enough, because every member of a group sends
+ *   a message before a recovery starts, and another before it finishes.
  * - The history, a digest of the messages of all earlier views. The history reveals that members
  *   delivered different messages before a view change, such as the last messages of a failed node.
  *   A new member adopts the first nonzero history that it receives.
  *
- * Digests are cumulative. A message may be delayed for so long that the receiver has overwritten
- * its own digest for the comparison. The check is then skipped, but a later message still reveals
- * any difference.
+ * Digests are cumulative. A message may be delayed for so long that the receiver no longer has its
+ * own digest for the same position in the message order. The check is then skipped, but a later
+ * message still reveals any difference.
  *
  * No locking or allocation.
  */

@@ -12,9 +12,9 @@
  * older members, so if any member has the state, the oldest member has it.
  *
  * If the oldest member lacks the state, every node that had the state failed before it could send
- * the state. The required fences are then unknown, and the SYNC_END is flagged as incomplete. No
- * member has started a listener yet (safety.rst, G4), so all members leave and form a new cluster.
- * The new cluster fences every node that is absent from its first view.
+ * the state. The required fences are then unknown, and the SYNC_END is flagged as incomplete. All
+ * members then leave and form a new cluster, which is safe because no member has started a listener
+ * yet (safety.rst, G4). The new cluster fences every node that is absent from its first view.
  *
  * No locking or allocation.
  */

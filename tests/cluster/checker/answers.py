@@ -40,7 +40,7 @@ class Answers:
             for sector in previous.sectors:
                 self._last.pop(sector, None)
         elif record.type == nbdlog.RESET:
-            # After a reset, the lab may write to the image without logging it.
+            # Forget all writes: after a disk reset, the lab may write to the image without logging.
             self._last.clear()
         elif record.type in (nbdlog.WRITE, nbdlog.ZERO, nbdlog.TRIM):
             for sector, checksum in zip(record.sectors, sector_checksums(record)):

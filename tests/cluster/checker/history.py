@@ -41,7 +41,7 @@ class Transaction:
 
 
 class HostState:
-    """The state of one host. boot counts its boots; off and released refer to the latest boot."""
+    """The state of one host: its boot count, and the marks that were logged since its last boot."""
 
     def __init__(self):
         self.boot = 0

@@ -39,7 +39,7 @@ static void disable_rt_throttling(void)
 		err(1, "sched_rt_runtime_us");
 }
 
-/* Since Linux 6.12, the fair server reserves CPU time for normal tasks. */
+/* Disable the fair server, which reserves CPU time for normal tasks since Linux 6.12. */
 static void disable_fair_server(int cpu)
 {
 	char path[64];

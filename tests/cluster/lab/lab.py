@@ -173,9 +173,9 @@ class Lab:
         return self.loop.now()
 
     def meets_time_limit(self, seconds, limit):
-        """Return whether a duration is at most limit. In real time, any duration is accepted.
+        """Return whether seconds is at most limit. Outside virtual time, always return True.
 
-        There, a duration depends on the load of the build machine.
+        Real-time durations depend on the load of the build machine, so they are not checked.
         """
         return self.mode != 'virtual' or seconds <= limit
 

@@ -34,7 +34,7 @@ class Network:
     # Faults
 
     def set_loss(self, losses, link=None):
-        """Drop a share of the frames, on one link or all: {(sender, receiver): 0.25, ...}."""
+        """Drop a fraction of the frames, on one link or all: {(sender, receiver): 0.25, ...}."""
         self.command('loss', *(
             f'{self.port(sender, each)}>{self.port(receiver, each)}={int(share * 1000000)}'
             for (sender, receiver), share in losses.items()

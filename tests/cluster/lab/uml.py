@@ -54,7 +54,8 @@ class UmlHost(Host):
         environment |= zip(('LAB_WIRE', 'LAB_WIRE2'), (str(wire.fileno()) for wire in wires))
         if disk:
             environment |= {'LAB_NBD': str(disk.fileno()), 'LAB_DISK': str(lab.disk.path)}
-        # Only in these two cases does the disk driver retry a delayed write; see uml_preload.c.
+        # The disk driver retries a delayed write only in virtual time or with several CPUs; see
+        # uml_preload.c.
         if disk and (lab.mode == 'virtual' or lab.needs.cpus > 1):
             environment['LAB_HOLD'] = str(lab.disk.hold_file_path(self.nodeid))
 
@@ -86,7 +87,7 @@ class UmlHost(Host):
                                    env={'PATH': os.defpath, **environment})
 
     def _wait_for_agent(self, snapshot):
-        """Wait for the agent's "ready" first, because the serial port would echo earlier input."""
+        """Wait for the agent's "ready". The serial port would echo anything sent before that."""
         connection = self.agent
         self.lab.wait_until(lambda: connection.ready or not connection.connected,
                             BOOT_TIMEOUT, f'the agent of {self.name}')

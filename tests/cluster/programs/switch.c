@@ -15,7 +15,7 @@
  * Commands arrive on standard input, one per line. Each gets one line in reply,
  * "ok ..." or "error TEXT":
  *
- *   loss FROM>TO=PPM ...    drop this share of frames; 1000000 drops all
+ *   loss FROM>TO=PPM ...    drop PPM frames per million
  *   block FROM>TO=PORT ...  drop frames of this TCP or UDP port; 0 for none
  *   subnets N MASK          drop N's packets of 10.(77+i).0.0 for each bit i
  *   count FROM>TO           -> ok PASSED DROPPED

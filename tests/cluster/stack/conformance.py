@@ -31,8 +31,8 @@ LEAVE_OVERHEAD = 0.5
 VIEW_FIELDS = 'uuid', 'generation', 'expected_votes', 'quorum'
 MEMBER_FIELDS = 'nodeid', 'incarnation', 'joined_generation', 'votes'
 
-# Patterns for log messages of vcs.ko. If a message is reworded and its pattern is not,
-# test_broken_provider_fails fails.
+# Patterns for log messages of vcs.ko. test_broken_provider_fails detects a pattern that no longer
+# matches its message.
 ORDER_VIOLATION = r'evicted.*: provider \S+ (delivered|lost) '
 REJECTED_UPCALL = r'vcs: \S+: refused: .* \(-\d+\)'
 NO_QUORUM_REASON = 'no reason given by the provider'
@@ -285,8 +285,9 @@ def any_node_may_fail_while_messages_are_sent(lab):
         with must('deliver every message to every member'):
             failed.wait_for('^message', since)
         # Drop the victim's outgoing packets, so that the victim can deliver messages locally that
-        # the other nodes have not received. The provider need not deliver those messages on the
-        # other nodes if the victim is fenced before the next view, so make fencing fail until then.
+        # the other nodes have not received. Make fencing fail until the next view: if the victim
+        # were fenced earlier, the provider would not have to deliver those messages on the other
+        # nodes.
         lab.power.set_mode('failing')
         lab.network.set_loss({(victim, receiver): 1 for receiver in members})
         lab.sleep(0.2)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """fio on several hosts, in phases that begin when the test releases them.
 
-Starting fio costs more than all of its I/O in a test, so a host runs one
-process for all phases until it fails.
+Starting fio costs more than all of its I/O in a test, so each host runs a
+single fio process for all phases, until the host fails.
 
 Each block is filled with its offset and with the number of a generation. A
 reader expects one generation, so it also rejects intact data that is outdated.

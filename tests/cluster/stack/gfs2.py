@@ -121,8 +121,8 @@ def start_slow_reload(node):
 def stall_recovery(node):
     """Stall a node in the next recovery. Return a function that resumes it.
 
-    vcs-dlmd gets SIGSTOP, so that it does not stop its lockspace. vcs_dlm has no process to signal,
-    so the node's DLM traffic is blocked instead.
+    Send SIGSTOP to vcs-dlmd, so that the daemon cannot stop its lockspace for the recovery. vcs_dlm
+    has no process to signal, so the node's DLM traffic is blocked instead.
     """
     lab = node.lab
     if not lab.needs.kernel_dlm:

@@ -16,8 +16,8 @@ RATE, INCREMENT = r'(\d+) locks/sec', r'data increment = (\d+)\n'
 def measure_lock_rate(cluster, read_write):
     """Run ping_pong on all nodes, and return their total number of locks per second.
 
-    With read_write, each node also increments the byte that it has locked. Between two visits of
-    one node, the byte must therefore increase by the number of nodes.
+    With read_write, each node also increments the byte that it has locked. Each time a node locks a
+    byte again, the value must therefore have increased by the number of nodes.
     """
     lab, nodes = cluster.lab, len(cluster.nodeids)
     path, options = ('/mnt/1/data', '-rw') if read_write else ('/mnt/1/locks', '')

@@ -188,7 +188,7 @@ def disk_loss(soak, victim):
 
 
 def hang(soak, victim):
-    """Hang the host, and then reset it as a hardware watchdog would. softdog would hang too."""
+    """Hang the host. softdog hangs with it, so reset the host as a hardware watchdog would."""
     soak.lab.hosts[victim].pause(clock_runs=True)
     soak.lab.sleep(WATCHDOG)
     soak.lab.hosts[victim].kill()
@@ -328,7 +328,7 @@ class Soak:
         self.disconnect(nodeid)
 
     def run_on_node(self, nodeid, command):
-        """Run a command on a node. On the victim, which may fail at any time, only start it."""
+        """Run a command on a node. Do not wait for it on the victim, which may fail at any time."""
         host = self.lab.hosts[nodeid]
         if nodeid != self.victim:
             host.run(command)
@@ -418,7 +418,7 @@ class IscsiSoak(Soak):
         self.lab.sleep(0.1)
 
     def _check_failure(self, plan, start, begin):
-        """Check the fence, the lease expiry (rule R6) and the time until the survivors write.
+        """Check the fence, the survivors' write stall and the lease expiry (reserve.rst, R6).
 
         start is the time at which the round began, and begin the time of its storage fault.
         """

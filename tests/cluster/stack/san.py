@@ -181,7 +181,7 @@ class San:
     def separate_alua_group(self):
         """Give the second portal its own ALUA state for the first disk. Call before connect().
 
-        If called after connect(), the hosts would rescan the path and might read a capacity of 0.
+        A later call would make the hosts rescan the path, and they might then read a capacity of 0.
         """
         self.target.run(f'''set -e; mkdir {ALUA_GROUP}; echo 1 >{ALUA_GROUP}/tg_pt_gp_id
             echo separate >{CONFIGFS}/iscsi/{IQN}:disks/tpgt_{PATHS[1]}/lun/lun_0/alua_tg_pt_gp''')

@@ -51,8 +51,8 @@ static void *load_daemon_copy(void)
 		model_fail("cannot copy %s: %m", path);
 	close(original);
 	/*
-	 * Keep the descriptor open, so that each copy has a unique path. dlopen() would return the
-	 * earlier image for a path that it has already loaded.
+	 * Never close the copy's descriptor, so that each copy has a unique path. dlopen() would
+	 * return the earlier image for a path that it has already loaded.
 	 */
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", copy);
 	image = dlopen(path, RTLD_NOW | RTLD_LOCAL);

@@ -411,7 +411,7 @@ static void run_fence_attempt(void *arg)
 	if (!attempt->request)
 		return;
 	model_cover(attempt->storage_fence_ok ? "storage fence" : "power fence", 1);
-	/* Incarnation 0 stands for a node that was absent when the cluster formed. */
+	/* A request has incarnation 0 if the target was absent when the cluster formed. */
 	if (!attempt->storage_fence_ok &&
 	    (attempt->incarnation ? attempt->incarnation == target->incarnation : target->isolated))
 		cluster_power_off(target, "fenced");

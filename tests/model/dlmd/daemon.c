@@ -100,8 +100,9 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 }
 
 /*
- * S9: once a daemon has cleared its listener's waiting_for text, it may tell its peers that all
- * journals are replayed. GFS2 must therefore be unblocked by the time the text is cleared.
+ * Once a daemon has cleared its listener's waiting_for text, it may tell its peers that all
+ * journals are replayed. GFS2 must therefore be unblocked by the time the text is cleared
+ * (safety.rst, S9).
  */
 int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
@@ -115,7 +116,7 @@ int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const 
 
 		if (!*what && state.handle == listener && state.running &&
 		    fs->state == MOUNTED && fs->blocked)
-			model_fail("node %u: vcs-dlmd reports no wait for %s, but GFS2 is blocked",
+			model_fail("node %u: waiting_for of %s cleared while GFS2 is blocked",
 				   node->nodeid, ls_names[fs->number]);
 	}
 	return vcs_listener_set_waiting_for(listener, what);

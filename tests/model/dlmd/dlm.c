@@ -93,8 +93,8 @@ static bool query_member_status(struct lockspace *ls, uint64_t seq, unsigned int
 
 	task_await(status_query_can_complete, &q, FOREVER);
 	/*
-	 * Querying a node that has left is a bug: that node's real DLM would cancel its shutdown
-	 * handshake and wait for three minutes.
+	 * Querying a node that has left the lockspace is a bug: the real DLM on the queried node
+	 * would cancel its shutdown handshake and wait for three minutes.
 	 */
 	if (faults_over && ls->seq == seq && (!peer_ls(ls, i)->exists || peer_ls(ls, i)->has_left))
 		model_fail("node %u queries node %u, which has left %s", ls->node->nodeid, i + 1,
@@ -137,7 +137,7 @@ static bool poll_status_of_all_members(struct lockspace *ls, uint64_t seq, unsig
 	return true;
 }
 
-/* The member with the lowest node ID polls all members, and the others poll that member. */
+/* Wait for all members to reach @status. The lowest node ID polls them; the others poll it. */
 static bool recovery_barrier(struct lockspace *ls, uint64_t seq, unsigned int status)
 {
 	ls->status |= status;
@@ -339,8 +339,8 @@ void dlm_stop(struct lockspace *ls)
 }
 
 /*
- * S1, S2: before a node starts its lockspace, all other powered-on nodes must have stopped that
- * lockspace, or have started it in the same recovery.
+ * Before a node starts its lockspace, all other powered-on nodes must have stopped that lockspace,
+ * or have started it in the same recovery (safety.rst, S1 and S2).
  */
 static void check_dlm_start_is_safe(const struct lockspace *ls)
 {
@@ -348,7 +348,7 @@ static void check_dlm_start_is_safe(const struct lockspace *ls)
 	const struct lockspace *other;
 	unsigned int i;
 
-	/* S9: GFS2 must block its locks until the journals have been replayed. */
+	/* GFS2 must block its locks until the journals have been replayed (safety.rst, S9). */
 	if (fs->joined && !fs->first && fs->state < WITHDRAWING && !fs->blocked)
 		model_fail("node %u starts the DLM of %s, but GFS2 has not blocked its locks",
 			   ls->node->nodeid, ls_names[ls->number]);
@@ -403,7 +403,7 @@ static bool lockspace_mutex_is_free(const void *arg)
 	return !((const struct dlm *)arg)->busy;
 }
 
-/* Lockspaces are created and released one at a time. */
+/* Serializes the creation and release of a node's lockspaces. */
 static void acquire_lockspace_mutex(struct dlm *dlm)
 {
 	while (dlm->busy)
@@ -577,7 +577,7 @@ static struct lockspace *find_lock_master(struct lockspace *ls, unsigned int loc
 }
 
 /* Returns 0, -EAGAIN on a conflict, or -EBUSY if the master is unavailable. */
-static int lock_request_status(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
+static int check_lock_grantable(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
 	const struct lockspace *master = find_lock_master(ls, lock);
 	unsigned int i, own = node_index(ls->node);
@@ -630,14 +630,14 @@ static bool lock_is_grantable(const void *arg)
 {
 	const struct lock_request *req = arg;
 
-	return !lock_request_status(req->ls, req->lock, req->mode);
+	return !check_lock_grantable(req->ls, req->lock, req->mode);
 }
 
 static bool master_is_available(const void *arg)
 {
 	const struct lock_request *req = arg;
 
-	return lock_request_status(req->ls, req->lock, req->mode) != -EBUSY;
+	return check_lock_grantable(req->ls, req->lock, req->mode) != -EBUSY;
 }
 
 bool dlm_try_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
@@ -645,7 +645,7 @@ bool dlm_try_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 	const struct lock_request req = { ls, lock, mode };
 	int ret;
 
-	while ((ret = lock_request_status(ls, lock, mode)) == -EBUSY)
+	while ((ret = check_lock_grantable(ls, lock, mode)) == -EBUSY)
 		task_await(master_is_available, &req, FOREVER);
 	if (!ret)
 		set_lock_mode(ls, lock, mode);
@@ -657,7 +657,7 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 	const struct lock_request req = { ls, lock, mode };
 
 	ls->wanted[lock] = mode;
-	while (lock_request_status(ls, lock, mode))
+	while (check_lock_grantable(ls, lock, mode))
 		task_await(lock_is_grantable, &req, FOREVER);
 	ls->wanted[lock] = MODE_NONE;
 	set_lock_mode(ls, lock, mode);

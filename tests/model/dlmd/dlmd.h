@@ -110,7 +110,7 @@ struct gfs2 {
 	enum mount_state state;
 	int error;
 	bool on_copy;		/* the node mounts a copy of the disk; see marker.c */
-	int journal;		/* -1: not known yet */
+	int journal;		/* journal number; -1 until it is known */
 	unsigned int journals;	/* number of journals at mount time */
 	bool checked;		/* the mount has replayed its own journal */
 	bool acknowledged;	/* the daemon has confirmed the withdrawal */
@@ -122,7 +122,7 @@ struct gfs2 {
 	bool joined;				/* this mount takes part in journal recovery */
 	bool first;				/* first mounter, which replays all journals */
 	bool blocked;				/* GFS2 must not use its locks */
-	bool frozen;				/* a glock stayed frozen in the last thaw */
+	bool frozen;				/* the last thaw left a glock frozen */
 	bool freezing;		/* appears frozen, so vcs-dlmd replays the journals itself */
 	bool unblocked;				/* unblocked by the daemon, not blocked since */
 	bool work_pending, work_running;	/* state of the control task */
@@ -139,7 +139,7 @@ struct gfs2 {
 struct node {
 	uint32_t nodeid;
 	struct cluster_node *host;
-	struct process *daemon;		/* NULL: none is running */
+	struct process *daemon;		/* NULL if vcs-dlmd is not running */
 	uint64_t exec_ns;		/* if not 0, each handover succeeds and takes this long */
 	char fault[32];			/* waiting_for text of the "dlm" listener */
 	struct file *uevents;
@@ -157,7 +157,7 @@ extern const char *const ls_names[LOCKSPACES];
 
 /* main.c */
 extern bool faults_over;
-extern bool reloads_over;	/* no more SIGHUPs: they would delay link resets forever */
+extern bool reloads_over;	/* stop sending SIGHUP, which keeps postponing link resets */
 
 /* daemon.c */
 void daemon_start(struct node *node);

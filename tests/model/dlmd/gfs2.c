@@ -12,8 +12,8 @@
 static struct disk {
 	uint32_t written[BLOCKS];	/* the last value that was synced */
 	uint32_t blocks[BLOCKS];
-	uint32_t journals[JOURNALS][BLOCKS];	/* 0: no entry */
-	unsigned int nr_journals;	/* 0: unlimited */
+	uint32_t journals[JOURNALS][BLOCKS];	/* journaled value; 0 if none */
+	unsigned int nr_journals;	/* 0 means all JOURNALS */
 	struct node *control_master;
 	/* The value block of LOCK_CONTROL: */
 	uint32_t generation;
@@ -149,7 +149,7 @@ static void thaw_glocks(struct gfs2 *fs)
 	fs->blocked = false;
 }
 
-/* S9: the daemon must not unblock GFS2 while a journal that needs replay is still dirty. */
+/* The daemon must not unblock GFS2 until the failed journals are replayed (safety.rst, S9). */
 void gfs2_set_blocked(struct gfs2 *fs, bool blocked)
 {
 	const struct disk *disk = disk_of(fs);
@@ -167,7 +167,7 @@ void gfs2_set_blocked(struct gfs2 *fs, bool blocked)
 		for (i = 0; i < BLOCKS; i++)
 			if (disk->journals[journal][i] && disk->to_replay & 1u << journal &&
 			    disk->generation == ls->generation)
-				model_fail("%s: node %u is unblocked with journal %u dirty",
+				model_fail("%s: node %u was unblocked with journal %u dirty",
 					   ls_names[fs->number], fs->node->nodeid, journal);
 }
 
@@ -266,7 +266,10 @@ static void clear_replayed_journals(struct gfs2 *fs, struct disk *disk)
 	}
 }
 
-/* In each generation, the first node to call this adds the failed journals to the value block. */
+/*
+ * Adds the failed nodes' journals to the value block of LOCK_CONTROL. Only the first caller in each
+ * DLM generation does so.
+ */
 static void record_failed_journals(struct gfs2 *fs, struct disk *disk)
 {
 	unsigned int i;
@@ -388,7 +391,7 @@ static void writer_thread(void *arg)
 	}
 }
 
-static bool block_lock_has_waiter(const void *arg)
+static bool any_block_lock_has_waiter(const void *arg)
 {
 	unsigned int i;
 
@@ -405,7 +408,7 @@ static void demote_thread(void *arg)
 	unsigned int i;
 
 	for (;;) {
-		task_await(block_lock_has_waiter, ls, FOREVER);
+		task_await(any_block_lock_has_waiter, ls, FOREVER);
 		for (i = 0; i < BLOCKS; i++) {
 			if (!dlm_lock_has_waiter(ls, LOCK_BLOCK + i))
 				continue;
@@ -532,8 +535,8 @@ static void release_lockspace(struct gfs2 *fs, enum mount_state new_state)
 	node_log(fs->node, "lockspace %s is released", ls_names[fs->number]);
 }
 
-/* An unmount waits for journal recovery. */
-static bool recovery_is_idle(const void *arg)
+/* True if no journal recovery is in progress. An unmount or a withdrawal waits for this. */
+static bool journal_recovery_is_idle(const void *arg)
 {
 	const struct gfs2 *fs = arg;
 
@@ -542,8 +545,8 @@ static bool recovery_is_idle(const void *arg)
 
 static void stop_fs_tasks(struct gfs2 *fs)
 {
-	while (!recovery_is_idle(fs))
-		task_await(recovery_is_idle, fs, FOREVER);
+	while (!journal_recovery_is_idle(fs))
+		task_await(journal_recovery_is_idle, fs, FOREVER);
 	task_group_kill(&fs->tasks);
 }
 

@@ -15,7 +15,7 @@
 
 struct request {
 	struct request *next;
-	struct program *program;	/* NULL: no reply is expected */
+	struct program *program;	/* the requester; NULL if no reply is expected */
 	struct dlm_plock_info info;
 	bool read;			/* the daemon has read the request */
 	bool replied;
@@ -24,7 +24,7 @@ struct request {
 struct program {
 	struct node *node;
 	unsigned int ls_index;
-	struct request *request;	/* NULL: none is pending */
+	struct request *request;	/* the pending request, or NULL */
 	bool has_lock;
 	struct dlm_plock_info lock;
 };
@@ -40,14 +40,14 @@ static struct program programs[NODES][LOCKSPACES][PROGRAMS];
 
 /* The device */
 
-static struct request **request_queue(const struct node *node)
+static struct request **node_request_queue(const struct node *node)
 {
 	return &requests[node->nodeid - 1];
 }
 
 bool plock_dev_readable(const struct file *device)
 {
-	const struct request *request = *request_queue(device->data);
+	const struct request *request = *node_request_queue(device->data);
 
 	while (request && request->read)
 		request = request->next;
@@ -56,7 +56,7 @@ bool plock_dev_readable(const struct file *device)
 
 static void enqueue_request(struct node *node, struct request *request)
 {
-	struct request **pos = request_queue(node);
+	struct request **pos = node_request_queue(node);
 
 	request->info.version[0] = DLM_PLOCK_VERSION_MAJOR;
 	request->info.version[1] = DLM_PLOCK_VERSION_MINOR;
@@ -68,7 +68,7 @@ static void enqueue_request(struct node *node, struct request *request)
 
 static void dequeue_request(struct node *node, const struct request *request)
 {
-	struct request **pos = request_queue(node);
+	struct request **pos = node_request_queue(node);
 
 	while (*pos && *pos != request)
 		pos = &(*pos)->next;
@@ -79,7 +79,7 @@ static void dequeue_request(struct node *node, const struct request *request)
 ssize_t plock_dev_read(struct file *device, void *info)
 {
 	struct node *node = device->data;
-	struct request *request = *request_queue(node);
+	struct request *request = *node_request_queue(node);
 
 	while (request->read)
 		request = request->next;
@@ -127,7 +127,7 @@ void plock_dev_write(struct file *device, const void *data)
 {
 	const struct dlm_plock_info *info = data;
 	struct node *node = device->data;
-	struct request *request = *request_queue(node);
+	struct request *request = *node_request_queue(node);
 
 	while (request && !reply_matches(info, request))
 		request = request->next;
@@ -276,5 +276,5 @@ void discard_node_plocks(struct node *node)
 
 	for (ls_index = 0; ls_index < LOCKSPACES; ls_index++)
 		lock_programs_stop(node, ls_index, false);
-	*request_queue(node) = NULL;
+	*node_request_queue(node) = NULL;
 }

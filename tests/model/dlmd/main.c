@@ -58,8 +58,8 @@ static void schedule_node_reboot(struct cluster_node *host)
 }
 
 /*
- * S7, D2: GFS2 keeps writing under cached locks, so a node with a mounted filesystem must not keep
- * running after its membership has ended.
+ * GFS2 keeps writing under cached locks, so a node with a mounted filesystem must not keep running
+ * after its membership has ended (safety.rst, S7 and D2).
  */
 static void power_off_after_leave(struct cluster_node *host)
 {
@@ -122,7 +122,7 @@ static bool any_other_node_is_reachable(const struct node *node)
 
 static void inject_fault(struct node *node, struct gfs2 *fs)
 {
-	/* Prefer a withdrawal (fault 3) when possible, because few filesystems are mounted. */
+	/* A withdrawal (fault 3) needs a mounted filesystem. Few are, so raise its probability. */
 	uint32_t fault = fs->state == MOUNTED && random_chance(300) ? 3 : random_below(6);
 	struct node *other;
 
@@ -149,7 +149,7 @@ static void inject_fault(struct node *node, struct gfs2 *fs)
  * If exactly one node has finished mounting @fs, power that node off. Its journal then needs replay
  * while all remaining nodes are still mounting.
  */
-static void power_off_last_mounted_node(const struct gfs2 *fs)
+static void power_off_sole_mounted_node(const struct gfs2 *fs)
 {
 	struct node *node, *ready = NULL;
 
@@ -173,7 +173,7 @@ static void perform_random_action(struct node *node, uint32_t faults, uint32_t c
 	if (random_chance(faults)) {
 		inject_fault(node, fs);
 	} else if (faults && fs->state == MOUNTING && fs->joined && !fs->first) {
-		power_off_last_mounted_node(fs);
+		power_off_sole_mounted_node(fs);
 	} else if (node->daemon && random_chance(200)) {
 		node_log(node, "vcs-dlmd gets SIGHUP");
 		process_signal(node->daemon, SIGHUP);
@@ -275,10 +275,10 @@ static void expect_io_progress(fs_test_fn test)
 		memset(fs->writes, 0, sizeof(fs->writes));
 		fs->locks = 0;
 	}
-	wait_for_all_fs(test, "written to and locked");
+	wait_for_all_fs(test, "making progress with writes and POSIX locks");
 }
 
-/* Blocks a DLM port permanently. At most one node may be evicted; the others must continue. */
+/* Blocks a DLM port. The other nodes must resume I/O after at most one node has been evicted. */
 static void check_blocked_port_recovery(void)
 {
 	struct node *node = &nodes[random_below(NODES)], *other;
@@ -306,7 +306,7 @@ static bool no_copy_mount_in_progress(struct gfs2 *fs)
 	return !fs->on_copy || !fs->node->host->on || fs->state != MOUNTING;
 }
 
-/* A mounted copy would keep the other nodes from mounting the original. */
+/* Unmounts all copies of a disk, which would keep the other nodes from mounting the original. */
 static void unmount_disk_copies(void)
 {
 	wait_for_all_fs(no_copy_mount_in_progress, "mounted or refused");
@@ -436,8 +436,8 @@ static void mount_fails_if_health_group_is_full(uint64_t seed)
 }
 
 /*
- * An idle daemon fetches its callbacks only when it is notified. If the fetch request is lost, the
- * core must repeat the notification, or the mount would hang.
+ * A daemon with no other work fetches its callbacks only when it is notified. If the fetch request
+ * is lost, the core must repeat the notification, or the mount would hang.
  */
 static void core_renotifies_after_lost_callback_fetch(uint64_t seed)
 {
@@ -477,7 +477,7 @@ static void failed_withdraw_request_is_retried(uint64_t seed)
 	gfs2_withdraw(fs);
 	wait_for_all_fs(is_not_withdrawing, "done with their withdrawals");
 	if (fs->state != WITHDRAWN || libvcs_nr_failing_withdrawals)
-		model_fail("vcs-dlmd has not left its group as a failed member");
+		model_fail("vcs-dlmd did not leave its group as a failed member");
 }
 
 static bool has_dirty_journal(const void *arg)

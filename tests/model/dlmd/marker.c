@@ -53,8 +53,8 @@ void marker_record_copy_use(const struct gfs2 *fs)
 }
 
 /*
- * D4: the original and the copy must never be mounted at the same time, and a mount may be refused
- * as a copy only if some node has used the copy.
+ * The original and the copy must never be mounted at the same time (safety.rst, D4). Also check
+ * that vcs-dlmd reports a copy only if some node has really tried to mount one.
  */
 void marker_check_mount_result(const struct gfs2 *fs)
 {

@@ -60,8 +60,8 @@ static struct target resolve_path(const char *path)
 }
 
 /*
- * D2: randomly returns true to inject an error that is fatal to vcs-dlmd. The model then tolerates
- * the exit of the daemon.
+ * Randomly returns true to inject an error that is fatal to vcs-dlmd (safety.rst, D2). The model
+ * then tolerates the exit of the daemon.
  */
 static bool maybe_inject_fatal_error(uint32_t weight)
 {
@@ -252,7 +252,7 @@ static void check_comm_removal(const struct node *node, const struct node *other
 
 	if (session && other->host->on && other->host->member && node->host->member &&
 	    other->dlm.sessions[node - nodes] == session)
-		model_fail("node %u removes comms/%u while that node keeps its sequence numbers",
+		model_fail("node %u removed comms/%u while the peer still had sequence numbers",
 			   node->nodeid, other->nodeid);
 }
 

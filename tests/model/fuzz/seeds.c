@@ -78,7 +78,7 @@ int main(int argc, char **argv)
 	struct cman_msg msg = {
 		.role = CMAN_ROLE_MEMBER, .code = 1, .uuid = { .id = { 1 } },
 		.generation = 2, .slot = 3, .ballot = 9ULL << 32 | 2,
-		.ballot_incarnation = 1, .accepted = 1, .accepted_incarnation = 1,
+		.ballot_incarnation = 1, .accepted = 8ULL << 32 | 1, .accepted_incarnation = 1,
 		.incarnation = 1, .nonce = 1, .join_info = { .load_id = 2 },
 		.value = value,
 	};

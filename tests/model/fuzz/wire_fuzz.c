@@ -20,7 +20,7 @@ enum target { MESSAGES, VALUES, DISCOVERING, MEMBER, NR_TARGETS };
 
 static unsigned long inputs[NR_TARGETS], accepted[NR_TARGETS];
 
-/* The reassembly state persists across inputs. */
+/* Feeds @data to fragment reassembly, whose state persists from one input to the next. */
 static void fuzz_fragment(const u8 *data, size_t len)
 {
 	static struct cman_reassembly reassembly;

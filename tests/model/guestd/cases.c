@@ -211,7 +211,7 @@ static struct vm *setup_guest_with_stale_file(uint64_t seed)
 	vm = world_add_guest(NODE(1), 1, 1);
 	world_run(5000);
 	vm->is_full = true;
-	/* Trigger a failing save. The retry delay must not postpone saving the edit below. */
+	/* Make a save fail. Its retry delay must not postpone the save of the edit below. */
 	daemon_post_event(NODE(1), EVENT_LIFECYCLE, vm->name);
 	world_run(1000);
 	virt_edit_domain(NODE(1), vm);
@@ -337,8 +337,8 @@ static void host_failure_during_migration_keeps_want_running(uint64_t seed)
 	expect(guest_list_apply_msg(&list, 1, &exited) && guest->want_running);
 
 	/*
-	 * The source host has failed: the guest stays assigned to the target host, regardless of
-	 * how the guest's last QEMU on the target exited.
+	 * The source host has failed: the guest stays assigned to the target host. The exit reason
+	 * of the guest's last QEMU on the target must be ignored.
 	 */
 	guest->state = GUEST_INCOMING;
 	guest->memory_mib = 1;
@@ -685,9 +685,9 @@ static void guest_with_unsaved_snapshot_restarts_only_on_last_host(uint64_t seed
 }
 
 /*
- * Missing image locks normally indicate an unsaved snapshot, and block failover. But the source of
- * a migration also unlocks the disk images, once it has sent all memory. If the source fails after
- * unlocking, the guest must still fail over.
+ * Unlocked disk images normally mean that a snapshot has switched the guest to other images, so
+ * failover is refused. But the source of a migration also unlocks the disk images, once it has sent
+ * all memory. If the source fails after unlocking, the guest must still fail over.
  */
 static void source_failure_at_end_of_migration_allows_failover(uint64_t seed)
 {

@@ -133,7 +133,7 @@ bool host_is_caught_up(const struct sim_host *m)
 		(!m->node->is_stopped && is_same_message_position(m->position, latest)));
 }
 
-static uint64_t list_checksum(const struct guest_list *list)
+static uint64_t guest_list_checksum(const struct guest_list *list)
 {
 	const uint64_t *at = (const void *)list->guests;
 	uint64_t sum = list->removals;
@@ -160,9 +160,9 @@ static void check_guest_list(struct sim_host *m)
 
 	if (!is_same_message_position(checksums[slot].position, m->position)) {
 		checksums[slot].position = m->position;
-		checksums[slot].sum = list_checksum(list);
+		checksums[slot].sum = guest_list_checksum(list);
 		latest = m->position;
-	} else if (checksums[slot].sum != list_checksum(list)) {
+	} else if (checksums[slot].sum != guest_list_checksum(list)) {
 		model_fail("the guest list of node %u differs from another node's", m->nodeid);
 	}
 	for_each_guest(guest, list) {

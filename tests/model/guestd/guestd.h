@@ -48,7 +48,7 @@ struct sim_host {
 	struct cluster_node *base;
 	uint32_t nodeid;
 	uint32_t capacity_mib;
-	uint64_t boot_ms, daemon_ms, libvirt_ms;	/* start times; 0: no start pending */
+	uint64_t boot_ms, daemon_ms, libvirt_ms;	/* when each is due to start, or 0 */
 	bool storage_failed;		/* the shared filesystem is unusable */
 	bool may_reboot;		/* a fault was injected, so a reboot is expected */
 
@@ -64,7 +64,7 @@ struct sim_host {
 
 	bool is_member;			/* a daemon has joined the group since boot */
 	bool is_new;			/* the daemon has not finished a recovery yet */
-	uint64_t sent_tag, ordered_tag;	/* tag of the last message sent, delivered */
+	uint64_t sent_tag, ordered_tag;	/* tags of its last sent and last delivered messages */
 	struct position position;
 };
 

@@ -59,8 +59,8 @@ static struct domain_info query_domain(const struct domain *d, const struct vm *
 }
 
 /*
- * Returns true if, when its last host failed, the guest was running with a definition that differs
- * from the guest file, for example because a snapshot had switched QEMU to other disks. In this
+ * Returns true if the guest file does not match the definition that the guest was running with when
+ * its last host failed. For example, a snapshot may have switched QEMU to other disks. In this
  * model, the version of the definition stands for the disks that QEMU had locked.
  */
 static bool disks_were_replaced(const struct guest *guest, const struct vm *vm)

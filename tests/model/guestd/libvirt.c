@@ -21,7 +21,7 @@ void virt_qemu_exit(struct sim_host *m, struct vm *vm, enum domain_state end)
 {
 	struct domain *d = domain_of(m, vm);
 
-	model_log("host %u: the QEMU of guest %s exits with domain state %u", m->nodeid, vm->name,
+	model_log("host %u: the QEMU of guest %s exited with domain state %u", m->nodeid, vm->name,
 		  end);
 	/* libvirt sends no event for a failed start. */
 	if (d->qemu > QEMU_BOOTING)
@@ -48,7 +48,7 @@ void virt_start_domain(struct sim_host *m, struct vm *vm, bool is_manual)
 	d->has_failed = true;
 	if (d->qemu || !d->version)
 		return;
-	model_log("host %u: %s starts guest %s", m->nodeid,
+	model_log("host %u: %s is starting guest %s", m->nodeid,
 		  is_manual ? "an administrator" : "the daemon", vm->name);
 	begin_domain_start(m, vm, NULL);
 	d->is_manual = is_manual;
@@ -68,7 +68,7 @@ void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, boo
 	    !libvirt_is_reachable(from) || !libvirt_is_reachable(to) || !to->node ||
 	    node_expect_migration(to->node, vm->name) != REPLY_OK)
 		return;
-	model_log("host %u: migrates guest %s to host %u", from->nodeid, vm->name, to->nodeid);
+	model_log("host %u: migrating guest %s to host %u", from->nodeid, vm->name, to->nodeid);
 	d->has_failed = false;
 	d->peer = to;
 	begin_domain_start(to, vm, from);
@@ -77,7 +77,7 @@ void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, boo
 
 void virt_edit_domain(struct sim_host *m, struct vm *vm)
 {
-	model_log("host %u: an administrator edits guest %s", m->nodeid, vm->name);
+	model_log("host %u: an administrator edited guest %s", m->nodeid, vm->name);
 	domain_of(m, vm)->version++;
 	queue_lifecycle_event(m, vm);
 }
@@ -87,7 +87,7 @@ void virt_restart_libvirtd(struct sim_host *m, uint64_t ms)
 {
 	struct vm *vm;
 
-	model_log("host %u: libvirtd restarts", m->nodeid);
+	model_log("host %u: restarting libvirtd", m->nodeid);
 	relax_expected_guest_states();
 	m->libvirt_ms = world.now_ms + ms;
 	for_each_vm(vm) {
@@ -128,7 +128,7 @@ void server_reply(struct node *node, int id, enum reply_code code, const char *t
 	d->hook_pending = false;
 	d->due_ms = world.now_ms + 200;
 	if (code == REPLY_ERROR) {
-		model_log("host %u: the libvirt hook refuses to start QEMU: %s", m->nodeid, text);
+		model_log("host %u: the libvirt hook refused to start QEMU: %s", m->nodeid, text);
 		virt_qemu_exit(m, vm, DOMAIN_CRASHED);
 	} else if (code == REPLY_OK || !vm->has_file) {
 		d->qemu = d->peer ? QEMU_RECEIVING : QEMU_BOOTING;
@@ -168,7 +168,7 @@ static void finish_guest_boot(struct sim_host *m, struct vm *vm)
 	if (d->version < vm->version)
 		model_fail("%s starts on node %u with a stale definition", vm->name, m->nodeid);
 	if (!d->is_manual && vm->expected == EXPECT_DOWN)
-		model_fail("%s was shut down by its owner, but node %u starts it", vm->name,
+		model_fail("%s was shut down by its owner, but node %u started it", vm->name,
 			   m->nodeid);
 	set_domain_running(m, vm, true);
 	vm->boots++;

@@ -46,7 +46,7 @@ static void inject_storage_loss(struct sim_host *m, struct vm *vm)
 			return;
 	if (!m->node)
 		return;
-	model_log("host %u: the shared filesystem fails", m->nodeid);
+	model_log("host %u: the shared filesystem failed", m->nodeid);
 	m->storage_failed = true;
 }
 
@@ -54,7 +54,7 @@ static void inject_daemon_kill(struct sim_host *m, struct vm *vm)
 {
 	if (!m->node)
 		return;
-	model_log("host %u: vcs-guestd is killed", m->nodeid);
+	model_log("host %u: killing vcs-guestd", m->nodeid);
 	daemon_kill(m, 10 + random_below(random_below(2) ? 100 : 9000));
 }
 
@@ -81,7 +81,7 @@ static void inject_drain(struct sim_host *m, struct vm *vm)
 {
 	if (!m->node)
 		return;
-	model_log("host %u: a drain begins", m->nodeid);
+	model_log("host %u: drain started", m->nodeid);
 	process_signal(m->daemon, SIGTERM);
 }
 
@@ -95,8 +95,8 @@ static void inject_guest_start(struct sim_host *m, struct vm *vm)
 	if (m->base->on && !m->libvirt_ms && !domain_of(m, vm)->qemu)
 		virt_start_domain(m, vm, true);
 	/*
-	 * A failed start hides the preceding shutdown from vcs-guestd, so the guest may end up
-	 * running or stopped.
+	 * If this start fails, vcs-guestd may never learn of the preceding shutdown, so the guest
+	 * may end up running or stopped.
 	 */
 	if (domain_of(m, vm)->qemu == QEMU_IN_HOOK && !vm->is_known)
 		vm->expected = EXPECT_ANY;
@@ -122,7 +122,7 @@ static void inject_guest_shutdown(struct sim_host *m, struct vm *vm)
 	m = host_running_vm(vm);
 	if (!m)
 		return;
-	model_log("host %u: an administrator shuts down guest %s", m->nodeid, vm->name);
+	model_log("host %u: an administrator shut down guest %s", m->nodeid, vm->name);
 	vm->expected = daemon_would_notice_change(m, vm) ? EXPECT_DOWN : EXPECT_ANY;
 	vm->is_known = false;
 	virt_qemu_exit(m, vm, DOMAIN_SHUT_DOWN);
@@ -230,7 +230,7 @@ void check_final_state(void)
 	}
 	world_run(20000);
 	if (world.nr_messages - nr_messages > (is_refused ? 20 * world.nr_vms : 0))
-		model_fail("the daemons keep sending messages while idle");
+		model_fail("the daemons keep sending messages although no guest changes state");
 }
 
 static void run_seed(uint64_t seed)
@@ -261,7 +261,7 @@ static void run_seed(uint64_t seed)
 				    &world.vms[random_below(2) * random_below(nr_vms)]);
 		world_run(random_below(pauses_ms[random_below(3)]));
 	}
-	model_log("fault injection stops");
+	model_log("fault injection stopped");
 	for_each_sim_host(m)
 		m->storage_failed = false;
 	world.lag_ms = 0;

@@ -92,7 +92,8 @@ static void reset_host_after_power_off(struct cluster_node *base)
 
 /*
  * Reboots a host that has left the cluster after a drain, and checks that the host runs no QEMU.
- * The check also fails if the core did not reboot an evicted host that had running guests (S7).
+ * The check also fails if the core did not reboot an evicted host that had running guests
+ * (safety.rst, S7).
  */
 static void reboot_host_after_leave(struct cluster_node *base)
 {
@@ -159,8 +160,8 @@ static void host_tick(struct sim_host *m)
 	if (!m->base->on && !m->base->member && m->boot_ms && world.now_ms >= m->boot_ms) {
 		m->boot_ms = 0;
 		/*
-		 * G4: allow a reboot. A joining host reboots if all other members fail before it
-		 * has received the list of pending fences.
+		 * Tolerate a reboot: a joining host reboots if all other members fail before it has
+		 * received the list of pending fences (safety.rst, G4).
 		 */
 		m->may_reboot = true;
 		m->daemon_ms = m->daemon_ms ?: world.now_ms + 1 + random_below(2000);

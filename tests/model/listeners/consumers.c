@@ -99,8 +99,8 @@ static void consumer_stop(struct vcs_listener *listener)
 }
 
 /*
- * S1: before a consumer starts, the consumers on all live members must have stopped, or be in the
- * same recovery.
+ * Before a consumer starts, the consumers on all live members must have stopped, or be in the same
+ * recovery (safety.rst, S1).
  */
 static void check_others_have_stopped(const struct consumer *c)
 {

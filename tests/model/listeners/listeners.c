@@ -46,8 +46,8 @@ static u32 nr_sent;
 bool faults_over;
 
 /*
- * S1: before a client starts, the clients on all live members must have stopped, or be in the same
- * recovery.
+ * Before a client starts, the clients on all live members must have stopped, or be in the same
+ * recovery (safety.rst, S1).
  */
 static void check_other_clients_stopped(const struct client *c)
 {
@@ -58,7 +58,7 @@ static void check_other_clients_stopped(const struct client *c)
 		other = &clients[node - cluster_nodes][c->group];
 		if (other != c && other->running && other->seq != c->seq &&
 		    is_live_member(node, other->incarnation))
-			model_fail("node %u starts \"%s\" in recovery %llx, node %u is in %llx",
+			model_fail("node %u starts \"%s\" in recovery %llx; node %u is in %llx",
 				   c->node->nodeid, groups[c->group], c->seq, node->nodeid,
 				   other->seq);
 	}
@@ -108,7 +108,7 @@ static void acknowledge_stop(struct client *c)
 	if (vcs_user_complete_stop(c->cookie))
 		return;
 	if (!c->stop_pending)
-		model_fail("node %u: \"%s\" acknowledged a stop that it never received",
+		model_fail("node %u: the core let \"%s\" acknowledge a stop that it never received",
 			   c->node->nodeid, groups[c->group]);
 	c->stop_pending = false;
 }
@@ -197,7 +197,7 @@ static void run_client_session(struct client *c, struct vcs_cluster *cluster)
 				continue;
 			if (random_one_in(2))
 				break;
-			/* The group need not wait for a stalled client that is not dirty. */
+			/* The group waits for a stalled client only if it has state (dirty). */
 			c->running &= options.dirty;
 			sleep_random_ms(3 * TIMEOUT_MS);
 		}

@@ -78,7 +78,7 @@ static void check_slot_release(const struct history *history, u32 slot,
 	if (change->first)
 		return;
 	if (!old->has_departed || history->nr_not_done)
-		model_fail("slot %u was released before the departure of node %u was recovered",
+		model_fail("slot %u was released before the group recovered from node %u's exit",
 			   slot, old->member.nodeid);
 	model_cover("reused slot", !!owners[slot].member.nodeid);
 }

@@ -14,7 +14,10 @@
  */
 #include "sim.h"
 
-/* sim->attack is the message type to attack, or ATTACK_VIEW to attack a view that adds members. */
+/*
+ * sim->attack is the message type that triggers the next fault, or ATTACK_VIEW for the DECIDE of a
+ * view that adds members.
+ */
 #define ATTACK_VIEW 0
 
 static u32 failure_timeout_ms_of(const struct sim *sim)
@@ -23,9 +26,9 @@ static u32 failure_timeout_ms_of(const struct sim *sim)
 }
 
 /*
- * Plans the next attack, which hits the first matching message after a random delay. With a short
- * delay, the attack comes before the nodes have detected the previous attack. With a long delay,
- * all links are also restored at a random time.
+ * Plans the next attack, which hits the first matching message after a random delay. The delay is
+ * either short, so that the nodes have not yet detected the previous attack, or long. In the second
+ * case, also schedule the repair of all links at a random time.
  */
 static void schedule_attack(struct sim *sim)
 {
@@ -74,7 +77,7 @@ static u64 nodes_unable_to_reach(const struct sim *sim, u32 node)
 	return off;
 }
 
-static u64 view_joiners(const struct sim *sim, const struct cman_msg *msg)
+static u64 joiners_in_view(const struct sim *sim, const struct cman_msg *msg)
 {
 	static struct cman_state next;
 	u64 joined = 0;
@@ -143,7 +146,7 @@ static bool try_attack(struct sim *sim, u32 from, const struct cman_msg *msg)
 	}
 	if (sim->attack != ATTACK_VIEW || msg->type != CMAN_MSG_DECIDE)
 		return false;
-	joined = view_joiners(sim, msg);
+	joined = joiners_in_view(sim, msg);
 	if (!joined || joined & BIT_ULL(from))
 		return false;
 	schedule_repartition(sim, from, joined);

@@ -16,7 +16,10 @@ static void choose_nodelist(struct sim *sim)
 	sim->adversary = sim->seed / 2 % 2 && !sim_is_scripted_seed(sim) &&
 			 !sim_is_cold_start_seed(sim) && !sim_is_lone_node_seed(sim) &&
 			 !sim_is_switch_restart_seed(sim) && !sim->reconfig;
-	/* Prefer five nodes: in a smaller cluster, any two majorities share most of their nodes. */
+	/*
+	 * Use five nodes most often. In a smaller cluster, any two majorities share at least half
+	 * of their nodes, which hides bugs from the adversary.
+	 */
 	if (sim->adversary)
 		sim->n = sim_chance(sim, 500) ? 5 : 3 + sim_random_below(sim, 5);
 	if (sim->force_nodes)
@@ -167,7 +170,7 @@ static void crash_random_nodes(struct sim *sim, u32 per_mille)
 			crash_node(sim, i);
 }
 
-/* Prefer the first node, which is usually the coordinator. */
+/* Hit the first node more often than the others, because it is usually the coordinator. */
 static u32 choose_victim(struct sim *sim)
 {
 	return sim_chance(sim, 300) ? 0 : sim_random_below(sim, sim->n);
@@ -253,7 +256,7 @@ void sim_stop_faults(struct sim *sim)
 	u32 i;
 
 	sim->healed = true;
-	sim_trace(sim, NULL, "fault injection stops");
+	sim_trace(sim, NULL, "fault injection stopped");
 	sim_restore_links(sim);
 	sim->loss = 0;
 	sim->reorder = 0;

@@ -154,7 +154,7 @@ static void check_view_member(struct sim *sim, const struct sim_view *now,
 	if (inc->departed && (inc->departed->uuid == now->uuid ||
 			      (inc->uuid != ~0U &&
 			       inc->uuid != now->uuid)))
-		model_fail("incarnation %u is a member again", inc->id);
+		model_fail("incarnation %u is a member again after its removal", inc->id);
 	if ((member->flags & VCS_MEMBER_PREV_FENCED) &&
 	    member->joined_generation == now->generation)
 		check_prev_incarnations_fenced(sim, inc, now->uuid);
@@ -172,7 +172,7 @@ static void check_two_node_removal(struct sim *sim, const struct vcs_departed *d
 	for (i = inc->id + 1; i < sim->nr_incs; i++)
 		if (sim->incs[i]->node == inc->node && (!inc->inflight || inc->dropped))
 			return;
-	model_fail("incarnation %u is removed without a fence", inc->id);
+	model_fail("incarnation %u was removed without a fence", inc->id);
 }
 
 static void check_new_view(struct sim *sim, const struct sim_view *now,
@@ -351,7 +351,7 @@ void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view
 			  (unsigned int)view->departed[i].incarnation & 0xffff,
 			  view->departed[i].reason);
 	if (sim->lone_node && view->generation == 1 && !sim_may_form_cluster(sim, inc))
-		model_fail("incarnation %u forms a second cluster", inc->id);
+		model_fail("incarnation %u formed a second cluster", inc->id);
 	check_view_sequence(inc, uuid, view);
 	if (inc->fenced)
 		now = find_discarded_view(now, view);
@@ -419,7 +419,7 @@ static bool view_forbids_writes(const struct sim *sim, const struct sim_view *vi
 		return false;
 	if (view->uuid == inc->uuid)
 		return view->generation > generation;
-	/* Exempt sim->founders: they declared on joining that their old I/O had ended. */
+	/* Exempt the nodes in sim->founders: on joining, they declared their old I/O stopped. */
 	return view->uuid > inc->uuid &&
 	       !(sim->founders[view->uuid] & BIT_ULL(inc->node));
 }
@@ -495,7 +495,10 @@ void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 b
 	const struct sim_view *view;
 
 	for (view = sim->views; view; view = view->next) {
-		/* A member of an older cluster started to write after this write was issued. */
+		/*
+		 * True if a member of an older cluster without this node started to write after
+		 * this write was issued.
+		 */
 		bool older = view->uuid < inc->uuid &&
 			     view->started_at > begun &&
 			     !view_has_node(view, inc->node);

@@ -65,7 +65,7 @@ static void queue_fenced_msg(struct sim_inc *inc, u32 nodeid, u64 incarnation)
 	sim_core_queue_msg(inc, data, sizeof(data));
 }
 
-/* The oldest member sends the group state and the pending fences. */
+/* Queues the group state and the pending fences for all members. Called on the oldest member. */
 static void queue_state_transfer(struct sim_inc *inc)
 {
 	struct sim_core *core = inc->core;
@@ -183,8 +183,8 @@ static bool state_transfer_has_fence(const struct sim_fence *fence, struct cman_
 }
 
 /*
- * G4: all members that had the list of pending fences have failed, so no listener can start safely.
- * Make this node leave the cluster, so that the cluster forms again.
+ * All members that had the list of pending fences have failed, so no listener can start safely
+ * (safety.rst, G4). Make this node leave the cluster, so that the cluster forms again.
  */
 static void leave_on_lost_fence_list(struct sim *sim, struct sim_inc *inc)
 {

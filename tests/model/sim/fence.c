@@ -12,8 +12,8 @@ void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 nodeid,
 	struct sim_event *event;
 
 	if (sim->fault_free)
-		model_fail("node %u is fenced in a fault-free run", nodeid);
-	sim_trace(sim, inc, "fences node %u, incarnation %04x", nodeid,
+		model_fail("node %u is being fenced in a fault-free run", nodeid);
+	sim_trace(sim, inc, "fencing node %u, incarnation %04x", nodeid,
 		  (unsigned int)incarnation & 0xffff);
 	inc->core->agents[node]++;
 	/* The fence delay applies only if the target has power. */

@@ -4,7 +4,7 @@
  * code; only the callbacks are simulated. A node writes while its "fs" listener runs.
  *
  * Whenever a listener starts or a write reaches the disk, this file checks that no other node is
- * still active in a different recovery (rules S1 and S2 of safety.rst).
+ * still active in a different recovery (safety.rst, S1 and S2).
  */
 #include "cman_plugin/proto/cursor.h"
 #include "vcs/listener/group.h"
@@ -69,8 +69,8 @@ static bool group_may_start(const struct sim_core *core, const struct vcs_group 
 }
 
 /*
- * S1, S2: before a listener starts, the listeners of all unfenced nodes must have stopped, or be in
- * the same recovery.
+ * Before a listener starts, the listeners of all other nodes must have stopped or be in the same
+ * recovery, unless those nodes were fenced (safety.rst, S1 and S2).
  */
 static void check_listener_start(struct sim *sim, const struct sim_inc *inc, u32 g)
 {
@@ -106,7 +106,7 @@ void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq)
 		    other->core->joined && other->uuid == inc->uuid &&
 		    listener_is_active(&other->core->listeners[SIM_FS]) &&
 		    other->core->listeners[SIM_FS].recovery_seq > seq)
-			model_fail("incarnation %u wrote in recovery %llx, which node %u has left",
+			model_fail("incarnation %u wrote in recovery %llx, older than node %u's",
 				   inc->id, seq, sim->config.nodes.node[i].nodeid);
 	}
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A scenario for rule P9: one machine, the lone node, has a nodelist that contains only itself. In
- * one variant, the lone node leaves the cluster and restarts using that nodelist. In the other
- * variant, the lone node forms its own cluster before the other machines boot. Whichever side
- * starts second receives heartbeats from the running cluster, and must not form a second cluster.
- * Finally, an administrator corrects the nodelist.
+ * A scenario in which one machine, the lone node, has a nodelist that contains only itself. In one
+ * variant, the lone node leaves the cluster and restarts using that nodelist. In the other variant,
+ * the lone node forms its own cluster before the other machines boot. Whichever side starts second
+ * receives heartbeats from the running cluster, and must not form a second cluster
+ * (safety.rst, P9). Finally, an administrator corrects the nodelist.
  */
 #include "sim.h"
 
@@ -57,7 +57,7 @@ static void lone_node_leave(struct sim *sim)
 	if (inc)
 		sim_schedule_event(sim, SIM_LEAVE, sim->now)->inc = inc->id;
 	else
-		model_fail("the node with its own nodelist is not running");
+		model_fail("the node whose nodelist lists only itself is not running");
 }
 
 /*

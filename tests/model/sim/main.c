@@ -22,7 +22,10 @@ void sim_rejoin(struct sim *sim, u32 node)
 	sim_incarnation_start(sim, node);
 }
 
-/* Stop writing, drain the writes in flight, request to leave, and wait up to two seconds. */
+/*
+ * Stop writing, wait for the writes in flight, and request to leave. Give up waiting for the leave
+ * to be confirmed after two seconds.
+ */
 void sim_leave(struct sim *sim, const struct sim_event *event)
 {
 	struct sim_inc *inc = sim->incs[event->inc];

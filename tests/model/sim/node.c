@@ -339,7 +339,7 @@ void sim_tick(struct sim *sim, const struct sim_event *event)
 		sim_core_poll(sim, inc);
 }
 
-/* End the incarnation. The node rejoins without a reboot once its writes have drained. */
+/* End the incarnation. The node rejoins without a reboot once its writes have completed. */
 static void end_incarnation_and_rejoin(struct sim *sim, struct sim_inc *inc, u32 ms)
 {
 	u32 node = inc->node;
@@ -385,9 +385,9 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 	case CMAN_ACT_EVICTED:
 		model_cover("eviction", 1);
 		if (sim->fault_free && !inc->leaving)
-			model_fail("incarnation %u is evicted in a fault-free run", inc->id);
+			model_fail("incarnation %u was evicted in a fault-free run", inc->id);
 		model_cover("mutual storage fence", inc->fenced && inc->sm->leave.mutually_fenced);
-		sim_trace(sim, inc, "is evicted, reason %u", action->evicted.reason);
+		sim_trace(sim, inc, "evicted, reason %u", action->evicted.reason);
 		end_incarnation_and_rejoin(sim, inc, 50 + sim_random_below(sim, sim->rejoin_ms));
 		break;
 	case CMAN_ACT_LEFT:
@@ -395,9 +395,9 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 		end_incarnation_and_rejoin(sim, inc, 200 + sim_random_below(sim, 5000));
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
-		sim_trace(sim, inc, "join is refused because of option %u", action->refused.option);
+		sim_trace(sim, inc, "join refused because of option %u", action->refused.option);
 		if (action->refused.option < CMAN_OPT_NODEID_IN_USE)
-			model_fail("a join is refused although the options match");
+			model_fail("a join was refused although the options match");
 		end_incarnation_and_rejoin(sim, inc, 50 + sim_random_below(sim, 500));
 		break;
 	case CMAN_ACT_SUBMIT_READY:

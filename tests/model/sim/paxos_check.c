@@ -23,7 +23,7 @@ struct sim_ballot {
 	u64 acceptors;		/* @acceptors and @accepted are sets of machines */
 	u64 accepted;
 	struct cman_nodelist nodelist;	/* gives the acceptors' votes */
-	u64 ended;		/* acceptors that the ACCEPT lists as ended */
+	u64 ended;		/* acceptors that the ACCEPT lists as fenced or restarted */
 	struct sim_ballot *next;
 };
 
@@ -50,7 +50,10 @@ static bool ballot_is_chosen(const struct sim *sim, const struct sim_ballot *bal
 	       !(ballot->acceptors & ~ballot->accepted);
 }
 
-/* P7: true if @ballot is chosen, or if all acceptors that have not ended have accepted it. */
+/*
+ * Returns true if enough acceptors have accepted @ballot: a majority, or all that were neither
+ * fenced nor restarted (safety.rst, P7).
+ */
 static bool ballot_is_decided(const struct sim *sim, const struct sim_ballot *ballot)
 {
 	return ballot_is_chosen(sim, ballot) ||
@@ -69,7 +72,8 @@ static void check_implied_decision(struct sim *sim, const struct sim_inc *inc,
 		if (ballot->view == inc->view && ballot->slot == msg->decided &&
 		    ballot->ballot == msg->ballot && ballot_is_decided(sim, ballot))
 			return;
-	model_fail("incarnation %u claims a decision that its ballot has not made", inc->id);
+	model_fail("incarnation %u claims a decision that was not reached under its ballot",
+		   inc->id);
 }
 
 static void check_later_ballot_keeps_value(struct sim *sim, const struct sim_ballot *first,
@@ -84,7 +88,10 @@ static void check_later_ballot_keeps_value(struct sim *sim, const struct sim_bal
 		   (unsigned long long)first->slot);
 }
 
-/* P3: the members that stay in the view have received the decisions of all slots before @slot. */
+/*
+ * Checks that the members that stay in the view have received the decisions of all slots before
+ * @slot (safety.rst, P3).
+ */
 static void check_members_caught_up(struct sim *sim, const struct cman_state *next, u64 slot)
 {
 	u32 i;
@@ -97,14 +104,14 @@ static void check_members_caught_up(struct sim *sim, const struct cman_state *ne
 		if (inc && inc->incarnation == entry->incarnation &&
 		    entry->joined_generation < next->generation &&
 		    inc->sm->paxos.slot + 1 < slot)
-			model_fail("a view keeps incarnation %u, which lacks a decision",
+			model_fail("incarnation %u stays in the view, but missed a Paxos decision",
 				   inc->id);
 	}
 }
 
 /*
- * P6: for each joiner, the admission query to the core must be more recent than the last view or
- * message that was delivered to the core.
+ * For each joiner, the admission query to the core must be more recent than the last view or
+ * message that was delivered to the core (safety.rst, P6).
  */
 static void check_joiners_admitted(struct sim *sim, const struct sim_inc *inc,
 				   const struct cman_state *next)
@@ -116,7 +123,7 @@ static void check_joiners_admitted(struct sim *sim, const struct sim_inc *inc,
 
 		if (entry->joined_generation == next->generation &&
 		    inc->query_upcalls[sim_node_index(sim, entry->nodeid)] != inc->nr_upcalls)
-			model_fail("node %u joins with a stale admission",
+			model_fail("node %u joined with a stale admission by the core",
 				   entry->nodeid);
 	}
 }
@@ -186,7 +193,7 @@ static void check_decide_msg(struct sim *sim, struct sim_inc *inc, const struct 
 	if (msg->slot <= inc->announced_slot || !msg->generation)
 		return;
 	inc->announced_slot = msg->slot;
-	/* A single acceptor sends no ACCEPT. */
+	/* If this node is the only acceptor, it has sent no ACCEPT, so record the proposal now. */
 	if (inc->acceptors == BIT_ULL(inc->node))
 		record_proposal(sim, inc, msg);
 	for (ballot = *ballot_bucket(sim, msg->slot); ballot; ballot = ballot->next)
@@ -204,7 +211,7 @@ static void check_first_view_nonce(const struct sim_inc *inc)
 	for (i = 0; i < state->nr_members; i++)
 		if (state->members[i].incarnation == inc->incarnation &&
 		    state->members[i].nonce != inc->sm->join.bound)
-			model_fail("incarnation %u accepts a view for an older challenge",
+			model_fail("incarnation %u accepted a view with an older challenge's nonce",
 				   inc->id);
 }
 

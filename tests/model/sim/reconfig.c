@@ -407,7 +407,7 @@ static bool forcing_quorum_suffices(const struct sim *sim, const struct sim_inc 
 
 /*
  * Force quorum or a nodelist, so that the surviving machines can continue. The administrator has
- * verified that the other machines are off and that their I/O has drained.
+ * verified that the other machines are off and that none of their writes is still in flight.
  */
 static void force_config_for_survivors(struct sim *sim, struct sim_inc *inc)
 {
@@ -450,9 +450,9 @@ static bool last_node_awaits_own_fence(const struct sim *sim, const struct sim_i
 }
 
 /*
- * Returns true if @inc holds a removal notice although the node is back in the nodelist, because a
- * nodelist was forced or a forced quorum was undone. Until it restarts, such a node does not join,
- * and prevents the other nodes from forming a cluster.
+ * Returns true if @inc has received a removal notice although its node is back in the nodelist,
+ * because a nodelist was forced or a forced quorum was undone. Until it restarts, such a node does
+ * not join, and prevents the other nodes from forming a cluster.
  */
 static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_inc *inc)
 {
@@ -489,7 +489,8 @@ static void confirm_removed_node_off(struct sim *sim, struct sim_inc *inc)
 
 /*
  * Returns true if @inc waits for a node that has a different forced nodelist with the same version.
- * This happens if a second survivor forces a nodelist before it has stored the first one.
+ * This happens if a second survivor forces a nodelist before it has stored the one that the first
+ * survivor forced.
  */
 static bool waits_for_other_forced_nodelist(struct sim *sim, const struct sim_inc *inc)
 {
@@ -515,7 +516,7 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc, u64 version
 	u32 i;
 
 	if (list->version <= sim->forced_from)
-		model_fail("T5: incarnation %u refuses a successor of its nodelist", inc->id);
+		model_fail("T5: incarnation %u refused a nodelist derived from its own", inc->id);
 	model_cover("forced quorum undone", 1);
 	sim->newest = *list;
 	for (i = 0; i < sim->n; i++) {

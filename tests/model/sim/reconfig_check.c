@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Checks the rules for nodelist changes (T1 to T4 in safety.rst) against the stored nodelists and
- * the views. The checks count votes independently of the protocol's code.
+ * Checks the stored nodelists and the views against the rules for nodelist changes (safety.rst, T1
+ * to T4). The checks count votes independently of the protocol's code.
  */
 #include "sim.h"
 
@@ -27,7 +27,7 @@ static bool has_majority(const struct sim *sim, const struct cman_nodelist *list
 
 /*
  * Returns true if @machines have a majority of the votes in @list. A joint nodelist, which has an
- * odd version, requires a majority of both the old and the new votes (T1).
+ * odd version, requires a majority of both the old and the new votes (safety.rst, T1).
  */
 bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *list, u64 machines)
 {
@@ -105,6 +105,6 @@ void sim_check_view_vs_nodelist(const struct sim_inc *inc, const struct cman_vie
 	for (i = 0; i < list->nr; i++)
 		if (list->node[i].state != CMAN_NODE_TOMBSTONE &&
 		    !is_member_or_departed(view, list->node[i].nodeid))
-			model_fail("T3: node %u is neither a founder nor fenced",
+			model_fail("T3: the first view neither contains nor fences node %u",
 				   list->node[i].nodeid);
 }

@@ -2,19 +2,20 @@
 /*
  * Two scripted scenarios that random faults rarely produce. Both have five nodes, numbered from 1.
  *
- * In the first, pre-quorum fences become stale, because another partition readmits the fenced
- * nodes:
+ * In the first scenario, pre-quorum fences become stale, because another partition readmits the
+ * fenced nodes:
  *
  *  - Node 3 sees new incarnations of 2 and 5, fences 1 and 4, and is isolated before it
  *    decides a view.
  *  - The other four form a new cluster without node 3, which they fail to fence.
- *  - In that cluster 2 reboots and 5 fails. Node 1 fences 5, but still cannot fence 3.
+ *  - In that cluster, node 2 reboots and node 5 fails. Node 1 fences 5, but still cannot fence 3.
  *  - Nodes 2 and 5 return and reach only node 3, which must not rely on its old fences to
  *    decide a view.
  *  - Once node 5 is writing, node 2 reboots and reaches 1 and 4, and node 3 can be fenced again.
  *    Node 1 must not rely on its old fence of node 5.
  *
- * In the second, a non-member has seen a view that the other nodes lost when they rebooted:
+ * In the second scenario, a non-member has seen a view that the other nodes lost when they
+ * rebooted:
  *
  *  - Node 5 fails and is removed. Then node 4 is isolated, and the others readmit node 5.
  *  - Nodes 1 to 3 reboot and reach 4, but not 5. Node 4 must not admit them to a view while

@@ -84,7 +84,7 @@ struct sim_view {
 	u32 nodes[SIM_NODES];	/* machine indexes */
 	u64 incarnations[SIM_NODES];
 	u64 digest;
-	bool is_majority;	/* the members had a majority of the votes */
+	bool is_majority;	/* the view's members hold a majority of the votes */
 	bool started;		/* a member started writing in this view */
 	u64 started_at;		/* when a member last started to write */
 	u32 started_incs;	/* sim->nr_incs at @started_at */
@@ -273,7 +273,7 @@ struct sim {
 	u32 attack;		/* the adversary's next attack */
 	u64 attack_at;		/* earliest time of the next attack */
 	bool fault_free;	/* nothing fails, so no node may be fenced */
-	u64 lone_node;		/* mask of the machine whose nodelist lists only itself */
+	u64 lone_node;		/* bit of the machine whose nodelist lists only itself */
 	bool scripted;
 	u32 step;		/* index of the next step of the scenario */
 	u32 fencing_sides;	/* two_node: nodes with a fence in progress */
@@ -344,7 +344,7 @@ void sim_groups_unpack(struct sim_inc *inc, struct cman_reader *r);
 void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq);
 
 /* fence.c */
-void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 node,
+void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 nodeid,
 		     u64 incarnation, u64 cookie, u32 delay_ms);
 void sim_agent_complete(struct sim *sim, const struct sim_event *event);
 void sim_issue_disk_write(struct sim *sim, struct sim_inc *inc);

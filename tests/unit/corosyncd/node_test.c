@@ -278,7 +278,7 @@ static void daemon_claims_bridge_again_after_enomem(void **state)
 	assert_true(sim_kernel(1)->quorate);
 }
 
-/* Only an -ENOENT that refers to the cluster itself ends the node's incarnation. */
+/* A bridge command's -ENOENT ends the incarnation only if the cluster itself no longer exists. */
 static void node_stays_member_after_enoent_from_bridge_command(void **state)
 {
 	static const char * const cmds[] = { "SUSPECT", "DELIVER", "STORE" };
@@ -444,7 +444,7 @@ static void lost_checkpoint_while_forming_causes_eviction(void **state)
 	assert_int_equal(sim_kernel(1)->evicted, VCS_LEAVE_INCONSISTENT + 1);
 }
 
-/* With any corruption of the stored state, the node either continues or is evicted. */
+/* However the checkpoint is corrupted, the node either continues or is evicted. */
 static void corrupt_checkpoint_neither_crashes_daemon_nor_changes_view(void **state)
 {
 	static u8 saved[VCS_USERBRIDGE_STATE_MAX];
@@ -725,7 +725,7 @@ static void node_with_stalled_corosync_does_not_fence(void **state)
 	assert_int_equal(sim_kernel(0)->fence_nodeid, 2);
 }
 
-/* S3: if the kernel rejects the FENCE command, the peer is not treated as fenced. */
+/* If the kernel rejects the FENCE command, the peer is not treated as fenced (safety.rst, S3). */
 static void peer_is_not_removed_if_fence_command_fails(void **state)
 {
 	world_form_cluster(2, true);
@@ -737,8 +737,8 @@ static void peer_is_not_removed_if_fence_command_fails(void **state)
 }
 
 /*
- * S5: if the kernel of a joining node has no record of the failed incarnation, the node may be a
- * clone. The failed incarnation may still be running, so it must be fenced.
+ * If the kernel of a joining node has no record of the failed incarnation, the node may be a clone.
+ * The failed incarnation may still be running, so it must be fenced (safety.rst, S5).
  */
 static void join_of_a_clone_does_not_mark_failed_node_as_fenced(void **state)
 {

@@ -167,7 +167,7 @@ static void join_of_node_missing_from_nodelist_is_refused(void **state)
 	assert_non_null(strstr(sim_kernel(3)->join_text, "nodelist or grace= differs"));
 }
 
-/* T3: the removal of a failed node completes only after the node has been fenced. */
+/* The removal of a failed node completes only after the node has been fenced (safety.rst, T3). */
 static void removal_of_failed_node_waits_until_it_is_fenced(void **state)
 {
 	u32 n;
@@ -212,7 +212,7 @@ static void reload_applies_changed_votes_and_two_node_option(void **state)
 	assert_int_equal(sim_kernel(0)->view.quorum, 1);
 }
 
-/* T1: during a change from three nodes to two, the quorum of two_node does not apply yet. */
+/* The two_node quorum does not apply during a change from three nodes to two (safety.rst, T1). */
 static void two_node_quorum_does_not_apply_to_joint_nodelist(void **state)
 {
 	u32 n;
@@ -256,7 +256,7 @@ static void one_node_cluster_can_add_a_second_node(void **state)
 	assert_int_equal(sim_kernel(0)->view.quorum, 1);
 }
 
-/* T2: a nodelist change waits until a majority has stored the current nodelist on disk. */
+/* A nodelist change waits until a majority has stored the current nodelist (safety.rst, T2). */
 static void change_waits_until_majority_stores_nodelist(void **state)
 {
 	world_form_cluster(3, false);
@@ -325,8 +325,8 @@ static void node_adopts_nodelist_changed_while_it_was_offline(void **state)
 }
 
 /*
- * T2: two of four nodes start with a corosync.conf that lists only three nodes. These two nodes
- * must not form a cluster, because the stored nodelist has four.
+ * Two of four nodes start with a corosync.conf that lists only three nodes. These two nodes must
+ * not form a cluster, because the stored nodelist has four (safety.rst, T2).
  */
 static void stored_nodelist_overrides_corosync_conf(void **state)
 {
@@ -363,9 +363,9 @@ static void node_without_nodelist_file_rejects_outdated_nodelist(void **state)
 }
 
 /*
- * P5: once a node has responded to a join challenge, it must not adopt another nodelist. Adopting a
- * nodelist resets the state machine, so the node would forget its response. A cluster may already
- * have used that response to admit the node.
+ * Once a node has responded to a join challenge, it must not adopt another nodelist (safety.rst,
+ * P5). Adopting a nodelist resets the state machine, so the node would forget its response. A
+ * cluster may already have used that response to admit the node.
  */
 static void node_keeps_nodelist_after_answering_join_challenge(void **state)
 {
@@ -493,7 +493,9 @@ static void nodelist_edited_while_cluster_is_down_is_applied(void **state)
 	assert_int_equal(active_nodelist_version(3), 2);
 }
 
-/* T2: the nodelist file is deleted between a leave and a join, while the daemon keeps running. */
+/*
+ * The nodelist file is deleted between a leave and a join while the daemon runs (safety.rst, T2).
+ */
 static void deleted_nodelist_file_is_recreated_on_rejoin(void **state)
 {
 	form_cluster_and_add_fourth_node();

@@ -405,7 +405,7 @@ static int connect_and_drop_acks(void)
 static void update_links_and_reconnect(struct link links[2])
 {
 	links_update_fault_state(links, 2, 0, false);
-	reset_token_update(&links[1].token, true, false);
+	link_token_update(&links[1].token, true, false);
 	links_reconnect(links, 2, 0);
 }
 
@@ -540,23 +540,23 @@ static void test_only_one_end_of_a_link_holds_the_reset_token(void **state)
 {
 	struct reset_token first = { 0 }, second = { 0 };
 
-	reset_token_request(&first);
-	reset_token_request(&second);
-	reset_token_update(&first, true, false);
-	reset_token_update(&second, true, true);
-	assert_false(reset_token_try_use(&second, 0));
-	assert_true(reset_token_try_use(&first, 0));
-	assert_false(reset_token_try_use(&first, 0));
+	link_token_request(&first);
+	link_token_request(&second);
+	link_token_update(&first, true, false);
+	link_token_update(&second, true, true);
+	assert_false(link_token_try_use(&second, 0));
+	assert_true(link_token_try_use(&first, 0));
+	assert_false(link_token_try_use(&first, 0));
 
-	reset_token_start_recovery(&first);
-	reset_token_start_recovery(&second);
-	assert_true(reset_token_is_claimed(&first, 1500));
-	assert_false(reset_token_is_claimed(&second, 1500));
+	link_token_release_if_unused(&first);
+	link_token_release_if_unused(&second);
+	assert_true(link_token_is_claimed(&first, 1500));
+	assert_false(link_token_is_claimed(&second, 1500));
 
-	reset_token_request(&second);
-	assert_false(reset_token_is_claimed(&first, TOKEN_HOLD_MS));
-	reset_token_update(&second, true, false);
-	assert_true(reset_token_try_use(&second, TOKEN_HOLD_MS));
+	link_token_request(&second);
+	assert_false(link_token_is_claimed(&first, TOKEN_HOLD_MS));
+	link_token_update(&second, true, false);
+	assert_true(link_token_try_use(&second, TOKEN_HOLD_MS));
 }
 
 static void test_wait_for_reset_token_is_not_counted_as_fault_time(void **state)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * D4: tests the check that admits a mount only if the node's disk is the one that the members use,
- * and not a copy. The test plays the other two members of the group.
+ * Tests the check that admits a mount only if the node's disk is the one that the members use, and
+ * not a copy (safety.rst, D4). The test plays the other two members of the group.
  */
 #include "vcs-dlmd/disk_check.c"
 #include "test.h"

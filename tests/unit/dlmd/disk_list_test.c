@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Tests that a mount is allowed only if all disks below the filesystem are fenced by reservations
- * (rule R1). sysfs is simulated.
+ * (reserve.rst, R1). sysfs is simulated.
  */
 #include <fcntl.h>
 #include <scsi/sg.h>

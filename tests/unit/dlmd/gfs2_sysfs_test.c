@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Tests the state that vcs-dlmd derives from GFS2's sysfs files. Other nodes rely on that state
- * (rule S9).
+ * (safety.rst, S9).
  */
 #include <errno.h>
 #include <linux/netlink.h>
@@ -131,8 +131,8 @@ static void test_unreadable_sysfs_file_is_logged_with_its_path(void **state)
 }
 
 /*
- * S8: gfs2_get_jid() must be accurate, because the other members replay every journal that no
- * member reports as in use.
+ * gfs2_get_jid() must be accurate, because the other members replay every journal that no member
+ * reports as in use (safety.rst, S8).
  */
 static void test_get_jid_returns_journal_id_or_none_or_unknown(void **state)
 {
@@ -197,8 +197,8 @@ static const char *deliver_uevent(const char *text, uint32_t sender)
 #define UEVENT "ACTION=change SUBSYSTEM=gfs2 LOCKPROTO=lock_dlm JID=2 LOCKTABLE="
 
 /*
- * S8: a withdrawn node releases its locks when a uevent reports that its journal was replayed. So
- * uevents from user space or for another cluster must be ignored.
+ * A withdrawn node releases its locks when a uevent reports that its journal was replayed. So
+ * uevents from user space or for another cluster must be ignored (safety.rst, S8).
  */
 static void test_only_kernel_uevents_of_own_cluster_report_a_replay(void **state)
 {

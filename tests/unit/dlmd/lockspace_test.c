@@ -202,8 +202,8 @@ static void load_handover_state(void (*transfer)(struct handover *h), int fd)
 #define FIELD(name) { #name, offsetof(struct lockspace, name), sizeof(lockspaces->name) }
 
 /*
- * D1: the lockspace state exists only in memory, so the handover to a new daemon must preserve
- * every field.
+ * The lockspace state exists only in memory, so the handover to a new daemon must preserve every
+ * field (safety.rst, D1).
  */
 static void test_handover_preserves_each_field(void **state)
 {
@@ -236,8 +236,8 @@ static void test_handover_preserves_each_field(void **state)
 }
 
 /*
- * D1: the new daemon resumes LS_WAIT_JOURNALS. Every other state from LS_WAIT_START to LS_RUNNING
- * restarts at LS_WAIT_START.
+ * The new daemon resumes LS_WAIT_JOURNALS (safety.rst, D1). Every other state from LS_WAIT_START to
+ * LS_RUNNING restarts at LS_WAIT_START.
  */
 static void test_handover_preserves_the_wait_journals_state(void **state)
 {
@@ -273,8 +273,8 @@ static void test_recovery_waits_for_dlm_and_all_messages(void **state)
 }
 
 /*
- * S8: vcs-dlmd replays a failed node's journal if and only if the DLM cannot tell GFS2 which
- * journal that node used.
+ * vcs-dlmd replays a failed node's journal if and only if the DLM cannot tell GFS2 which journal
+ * that node used (safety.rst, S8).
  */
 static void test_daemon_replays_journal_that_dlm_cannot_identify(void **state)
 {
@@ -302,7 +302,9 @@ static void test_daemon_replays_journal_that_dlm_cannot_identify(void **state)
 	}
 }
 
-/* S8: vcs-dlmd must not replay a journal while GFS2 on another member is replaying it. */
+/*
+ * vcs-dlmd must not replay a journal while GFS2 on another member is replaying it (safety.rst, S8).
+ */
 static void test_mounting_node_does_not_replay_if_a_peer_gfs2_can(void **state)
 {
 	struct lockspace ls = { .unblock = UNBLOCK_UNDECIDED, .orphans.ready = true };
@@ -338,8 +340,9 @@ static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
 }
 
 /*
- * S8: if the state is REPLAY_REQUIRED or the local mount is still blocked, GFS2 will not replay the
- * failed node's journal. Even a sole survivor must then wait for a replay by vcs-dlmd.
+ * If the state is REPLAY_REQUIRED or the local mount is still blocked, GFS2 will not replay the
+ * failed node's journal. Even a sole survivor must then wait for a replay by vcs-dlmd
+ * (safety.rst, S8).
  */
 static void test_sole_survivor_still_waits_for_a_required_replay(void **state)
 {
@@ -405,7 +408,10 @@ static struct lockspace *recover_with_addr_in_use(void)
 	return ls;
 }
 
-/* S8: OCFS2 and md-cluster learn of a failure only when the node's DLM address is removed. */
+/*
+ * OCFS2 and md-cluster learn of a failure only when the node's DLM address is removed
+ * (safety.rst, S8).
+ */
 static void test_only_lvm_recovers_while_failed_address_is_in_use(void **state)
 {
 	struct lockspace *ls = recover_with_addr_in_use();
@@ -424,9 +430,9 @@ static void test_only_lvm_recovers_while_failed_address_is_in_use(void **state)
 }
 
 /*
- * S8: REPLAY_REQUIRED must stay set while another lockspace holds the failed node's DLM address.
- * Releasing that address does not help GFS2 to identify the journal, so vcs-dlmd must replay the
- * journal.
+ * REPLAY_REQUIRED must stay set while another lockspace holds the failed node's DLM address
+ * (safety.rst, S8). Releasing that address does not help GFS2 to identify the journal, so vcs-dlmd
+ * must replay the journal.
  */
 static void test_replay_stays_required_while_failed_address_is_in_use(void **state)
 {
@@ -442,8 +448,9 @@ static void test_replay_stays_required_while_failed_address_is_in_use(void **sta
 }
 
 /*
- * S8: a member that has asked its peers to replay must wait for their results, even if the failed
- * node's DLM address is released. A peer that has started its DLM may still be replaying.
+ * A member that has asked its peers to replay must wait for their results, even if the failed
+ * node's DLM address is released (safety.rst, S8). A peer that has started its DLM may still be
+ * replaying.
  */
 static void test_wait_for_peer_replay_continues_after_address_release(void **state)
 {
@@ -470,9 +477,9 @@ static void test_wait_for_peer_replay_continues_after_address_release(void **sta
 }
 
 /*
- * S8: a new member must not report that its GFS2 has resumed. Failures from before the join did not
- * block this GFS2 mount, so the mount can be running although a failed node's journal is still
- * dirty.
+ * A new member must not report that its GFS2 has resumed (safety.rst, S8). Failures from before the
+ * join did not block this GFS2 mount, so the mount can be running although a failed node's journal
+ * is still dirty.
  */
 static void test_new_member_does_not_report_gfs2_as_resumed(void **state)
 {
@@ -502,8 +509,8 @@ static void test_member_replays_on_peer_request_after_dlm_start(void **state)
 }
 
 /*
- * S9: a withdrawn or incomplete mount is unblocked even if journals are still dirty, so such a
- * mount must not report the journals as replayed.
+ * A withdrawn or incomplete mount is unblocked even if journals are still dirty, so such a mount
+ * must not report the journals as replayed (safety.rst, S9).
  */
 static void test_only_recovered_mount_reports_journals_as_replayed(void **state)
 {
@@ -581,8 +588,8 @@ static void test_last_unmount_resets_only_disconnected_former_members(void **sta
 }
 
 /*
- * S8: a connection reset must not remove a DLM address that a lockspace still uses. The removal
- * would make GFS2 write out of bounds.
+ * A connection reset must not remove a DLM address that a lockspace still uses (safety.rst, S8).
+ * The removal would make GFS2 write out of bounds.
  */
 static void test_connection_reset_keeps_a_dlm_address_that_is_in_use(void **state)
 {
@@ -606,8 +613,8 @@ static void test_connection_reset_keeps_a_dlm_address_that_is_in_use(void **stat
 }
 
 /*
- * S8: a fenced node must not be added to the DLM's comms directory again. The DLM would then assume
- * that the node left cleanly, and the node's journal would not be replayed.
+ * A fenced node must not be added to the DLM's comms directory again (safety.rst, S8). The DLM
+ * would then assume that the node left cleanly, and the node's journal would not be replayed.
  */
 static void test_fenced_node_is_not_added_to_dlm_comms_again(void **state)
 {
@@ -631,8 +638,9 @@ static void save_admitted_flag(struct handover *h)
 }
 
 /*
- * D5: direct I/O can be granted to a host after the mount's first check, but before this node has
- * joined the lockspace's group. So the check is repeated before the first start of the DLM.
+ * Direct I/O can be granted to a host after the mount's first check, but before this node has
+ * joined the lockspace's group. So the check is repeated before the first start of the DLM
+ * (safety.rst, D5).
  */
 static void test_direct_io_check_is_repeated_before_first_dlm_start(void **state)
 {
@@ -652,9 +660,9 @@ static void test_direct_io_check_is_repeated_before_first_dlm_start(void **state
 }
 
 /*
- * A mount may join its group only if reservations fence all disks of the filesystem (R1), the
- * device is readable and not a copy (D2, D4), and the DLM has the fix for direct I/O if a guest
- * needs it (D5).
+ * A mount may join its group only if reservations fence all disks of the filesystem (reserve.rst,
+ * R1), the device is readable and not a copy, and the DLM has the fix for direct I/O if a guest
+ * needs it (safety.rst, D2, D4 and D5).
  */
 static void test_mount_is_refused_if_any_precondition_fails(void **state)
 {
@@ -708,8 +716,8 @@ static void test_group_level_mismatch_error_names_vcs_dlm(void **state)
 }
 
 /*
- * S8: a withdrawal is complete only if ended() reports no error. Only then have the other nodes
- * replayed the journal.
+ * A withdrawal is complete only if ended() reports no error (safety.rst, S8). Only then have the
+ * other nodes replayed the journal.
  */
 static void test_withdrawal_completes_only_if_listener_ends_cleanly(void **state)
 {
@@ -731,7 +739,9 @@ static void test_withdrawal_completes_only_if_listener_ends_cleanly(void **state
 	expect_assert_failure(on_ended(NULL, -ENOSPC, &ls));
 }
 
-/* D2: tests/model/dlmd mocks these functions, so their error reporting is tested here. */
+/*
+ * tests/model/dlmd mocks these functions, so their error reporting is tested here (safety.rst, D2).
+ */
 static void test_sysfs_and_configfs_errors_are_reported(void **state)
 {
 	assert_false(sysfs_write_int(0, "/dev", "full"));

@@ -159,8 +159,8 @@ static void deliver_pending_message(struct orphans *from, struct orphans *other)
 }
 
 /*
- * S8: if the local replay fails, this node asks a peer to replay. The peer replays although its own
- * recovery needs no replay.
+ * If the local replay fails, this node asks a peer to replay (safety.rst, S8). The peer replays
+ * although its own recovery needs no replay.
  */
 static void test_failed_replay_is_repeated_by_a_peer(void **state)
 {
@@ -184,8 +184,8 @@ static void test_failed_replay_is_repeated_by_a_peer(void **state)
 }
 
 /*
- * S8: one successful result is not enough. A third member, which has already started its DLM, may
- * still be replaying.
+ * One successful result is not enough. A third member, which has already started its DLM, may still
+ * be replaying (safety.rst, S8).
  */
 static void test_failed_replay_waits_for_all_results(void **state)
 {
@@ -203,7 +203,8 @@ static void test_failed_replay_waits_for_all_results(void **state)
 }
 
 /*
- * S8: a successful replay is valid only for the recovery in which it ran, not for later failures.
+ * A successful replay is valid only for the recovery in which it ran, not for later failures
+ * (safety.rst, S8).
  */
 static void test_next_recovery_discards_replay_success(void **state)
 {
@@ -220,9 +221,9 @@ static void test_next_recovery_discards_replay_success(void **state)
 }
 
 /*
- * S8: a member's report that its GFS2 has resumed takes effect only once all replay results have
- * arrived, because a peer may still be replaying. The next recovery discards the report, because a
- * later failure may have left a journal dirty.
+ * A member's report that its GFS2 has resumed takes effect only once all replay results have
+ * arrived, because a peer may still be replaying (safety.rst, S8). The next recovery discards the
+ * report, because a later failure may have left a journal dirty.
  */
 static void test_resumed_report_needs_all_replay_results(void **state)
 {
@@ -251,8 +252,8 @@ static void test_failed_replay_is_retried(void **state)
 	orphans_request_peer_replay(&orphans);
 	orphans.retry_at_ms = 0;
 	/*
-	 * S8: do not retry before the peer's result has arrived. A successful retry would start the
-	 * DLM while the peer may still be replaying.
+	 * Do not retry before the peer's result has arrived (safety.rst, S8). A successful retry
+	 * would start the DLM while the peer may still be replaying.
 	 */
 	assert_false(orphans_should_retry_replay(&orphans));
 	deliver_pending_message(&orphans, &peer);
@@ -377,8 +378,8 @@ static void test_only_report_from_current_recovery_unblocks_gfs2(void **state)
 }
 
 /*
- * Simulates a withdrawn node that has requested the replay of its journal 1 many times. Returns
- * true if the request times out.
+ * Simulates a withdrawn node that has requested the replay of its journal (ID 1) many times.
+ * Returns true if the request times out.
  */
 static bool replay_request_times_out(void)
 {

@@ -19,9 +19,9 @@
 #include "test.h"
 
 #define NODES		3
-#define PROCESSES	3	/* of each node */
-#define THREADS		3	/* of each process */
-#define BYTES		8	/* of the only file */
+#define PROCESSES	3	/* processes per node */
+#define THREADS		3	/* threads per process */
+#define BYTES		8	/* size of the only file */
 #define OPS		(PROCESSES * THREADS * 2)
 #define MESSAGES	4096
 #define IN_FLIGHT	8
@@ -43,7 +43,7 @@ struct process {
 	int pid;			/* also its lock owner ID */
 	unsigned char held[BYTES];	/* in the VFS: 0 no lock, 1 shared, 2 exclusive */
 	bool uncertain[BYTES];		/* a lock and an unlock have raced */
-	bool raced;			/* has ever raced: the VFS may hold extra locks */
+	bool raced;			/* after any such race, the VFS may hold extra locks */
 	struct thread threads[THREADS];
 };
 
@@ -78,8 +78,8 @@ static unsigned int per_user = 2;	/* consecutive PIDs that share a UID */
 static bool unreadable;			/* reading /proc/locks fails */
 static unsigned int misreads;		/* upcoming reads of /proc/locks that return no lines */
 static unsigned int repeats;		/* reads that will return each line twice */
-static uint64_t last_owner;		/* of the last request */
-static struct node *last_node;		/* of the last request */
+static uint64_t last_owner;		/* lock owner of the last request */
+static struct node *last_node;		/* node that sent the last request */
 static int last_pid, kernel;		/* @kernel: the kernel's end of /dev/dlm_plock */
 
 /* Replacements for the functions that the daemon calls */

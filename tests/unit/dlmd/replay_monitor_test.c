@@ -141,8 +141,8 @@ static void user_process_with_worker_name_is_ignored(void **state)
 }
 
 /*
- * S8: after a read error, assume that a replay is in progress. Starting the DLM during a replay can
- * lose data, whereas waiting is always safe.
+ * After a read error, assume that a replay is in progress (safety.rst, S8). Starting the DLM during
+ * a replay can lose data, whereas waiting is always safe.
  */
 static void replay_is_assumed_after_a_proc_read_error(void **state)
 {

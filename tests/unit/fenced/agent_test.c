@@ -603,7 +603,7 @@ const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
 	return access(name, F_OK) ? NULL : "1";
 }
 
-/* S10: a distrusted device is not used, so its fencing level fails. */
+/* A distrusted device is not used, so its fencing level fails (safety.rst, S10). */
 static void distrusted_device_fails_its_level(void **state)
 {
 	struct outcome o;
@@ -690,7 +690,7 @@ static void fence_delay_precedes_each_attempt(void **state)
 	assert_string_equal(trace, "x status\nx off\nx status\nx off\nresult\n");
 }
 
-/* S3: every device of a level must succeed. */
+/* Every device of a level must succeed (safety.rst, S3). */
 static void fencing_level_fails_if_any_device_fails(void **state)
 {
 	struct outcome o = fence_with_three_levels("left-off");
@@ -769,7 +769,7 @@ static void next_fencing_level_is_tried_if_agent_hangs(void **state)
 	loop_run(loop);
 }
 
-/* S4: a storage-fenced node may still be running. */
+/* A storage-fenced node may still be running (safety.rst, S4). */
 static void storage_fence_fails_if_power_off_is_required(void **state)
 {
 	assert_int_equal(fence_node("exit 0", "type=storage\n").result, VCS_FENCE_STORAGE);
@@ -864,8 +864,9 @@ static void fence_result_is_unknown_if_status_query_fails(void **state)
 }
 
 /*
- * S3, S4: a and b are power fence devices, and s is a storage fence device. The agent exits with 1
- * for any action that @exits does not list.
+ * The result depends on the levels and the device types (safety.rst, S3 and S4). Devices a and b
+ * are power fence devices, and s is a storage fence device. The agent exits with 1 for any action
+ * that @exits does not list.
  */
 static void fence_result_depends_on_levels_and_device_types(void **state)
 {

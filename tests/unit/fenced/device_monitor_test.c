@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests which fence devices of a running node are queried, and when (rule S10). */
+/* Tests which fence devices of a running node are queried, and when (safety.rst, S10). */
 #include "vcs-fenced/device_monitor.c"
 #include "test.h"
 

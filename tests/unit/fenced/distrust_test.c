@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests when a distrusted fence device becomes trusted again (rule S10). */
+/* Tests when a distrusted fence device becomes trusted again (safety.rst, S10). */
 #include "lib/record_dirs.h"
 
 static const char *const test_dirs[NR_RECORD_DIRS] = { "run", "var" };

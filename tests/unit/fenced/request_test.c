@@ -289,7 +289,7 @@ static void fence_fails_if_fence_conf_may_be_outdated(void **state)
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
 	/*
-	 * The fence fails even if only one nodelist version is unstored, if that version changes a
+	 * A single unstored nodelist version is enough to fail the fence, if that version changes a
 	 * section of fence.conf.
 	 */
 	stored_version = 1;

@@ -142,7 +142,7 @@ static void guest_with_unsafe_disks_may_migrate_but_not_boot(void **state)
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
 }
 
-/* D5: a guest with direct I/O may start only after its host has been granted direct I/O. */
+/* A guest with direct I/O may start only once its host is granted direct I/O (safety.rst, D5). */
 static void guest_start_is_refused_until_direct_io_is_granted(void **state)
 {
 	uint64_t start_ms;

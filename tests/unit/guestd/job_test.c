@@ -329,7 +329,7 @@ static void removing_a_guest_keeps_a_backup_of_its_definition(void **state)
 	assert_false(unlink("vcs-guests/web.xml.removed"));
 }
 
-static void define_keeps_disk_added_to_running_guest(void **state)
+static void redefining_keeps_disk_added_to_running_guest(void **state)
 {
 	define_and_save_guest();
 	define_domain(BASE MORE);
@@ -481,7 +481,7 @@ static void managed_save_is_discarded_if_guest_ran_on_another_host(void **state)
 	assert_false(virDomainHasManagedSaveImage(domain, 0));
 }
 
-/* If the guest list does not name the guest's last host, the saved definition does. */
+/* If the guest list does not name the guest's last host, it is read from the saved definition. */
 static void former_host_replaces_local_definition_with_saved_one(void **state)
 {
 	define_and_save_guest();
@@ -566,7 +566,7 @@ static void write_qcow2_image(const char *path, const char *backing, time_t mtim
 	close(fd);
 }
 
-static void save_updates_definition_from_live_disks(void **state)
+static void saving_updates_definition_from_live_disks(void **state)
 {
 	define_and_save_guest();
 	live_disks = QCOW2("overlay", ON_BASE);
@@ -1105,7 +1105,7 @@ static void add_other_guest(const char *disks)
 	assert_false(rename("vcs-guests/web.xml", "vcs-guests/other.xml"));
 }
 
-static bool add_reports_disk_conflict(const char *disks)
+static bool disk_conflict_is_reported(const char *disks)
 {
 	define_domain(disks);
 	if (strstr(run_job(JOB_ADD)->error, "also uses the writable disk"))
@@ -1120,16 +1120,16 @@ static void guest_sharing_a_writable_image_is_refused(void **state)
 	close(creat("base", 0600));
 	assert_false(symlink("base", "link"));
 	add_other_guest(BASE MARKED("more", "<shareable/>"));
-	assert_true(add_reports_disk_conflict(BASE));
-	assert_true(add_reports_disk_conflict(DISK("link", "vda")));
-	assert_true(add_reports_disk_conflict(QCOW2("overlay", ON_BASE)));
-	assert_true(add_reports_disk_conflict(OVERLAY MORE));
-	assert_true(add_reports_disk_conflict(OVERLAY MARKED("base", "<shareable/>")));
-	assert_false(add_reports_disk_conflict(OVERLAY MARKED("more", "<shareable/>")));
+	assert_true(disk_conflict_is_reported(BASE));
+	assert_true(disk_conflict_is_reported(DISK("link", "vda")));
+	assert_true(disk_conflict_is_reported(QCOW2("overlay", ON_BASE)));
+	assert_true(disk_conflict_is_reported(OVERLAY MORE));
+	assert_true(disk_conflict_is_reported(OVERLAY MARKED("base", "<shareable/>")));
+	assert_false(disk_conflict_is_reported(OVERLAY MARKED("more", "<shareable/>")));
 
 	add_other_guest(OVERLAY MARKED("base", "<readonly/>"));
-	assert_true(add_reports_disk_conflict(BASE));
-	assert_false(add_reports_disk_conflict(DISK("more", "vda") MARKED("base", "<readonly/>")));
+	assert_true(disk_conflict_is_reported(BASE));
+	assert_false(disk_conflict_is_reported(DISK("more", "vda") MARKED("base", "<readonly/>")));
 }
 
 /* The test driver also runs a domain "test", which has no disk on GFS2. */
@@ -1188,7 +1188,7 @@ int main(void)
 		TEST(scan_reports_world_writable_definition),
 		TEST(definition_on_two_filesystems_is_neither_saved_nor_used),
 		TEST(removing_a_guest_keeps_a_backup_of_its_definition),
-		TEST(define_keeps_disk_added_to_running_guest),
+		TEST(redefining_keeps_disk_added_to_running_guest),
 		TEST(migration_target_keeps_the_unsaved_definition),
 		TEST(the_last_host_keeps_its_unsaved_definition),
 		TEST(guest_in_post_copy_migration_is_not_reported_as_running),
@@ -1201,7 +1201,7 @@ int main(void)
 		TEST(former_host_replaces_local_definition_with_saved_one),
 		TEST(qemu_is_assumed_running_unless_domain_is_shut_off),
 		TEST(shutoff_reason_distinguishes_shutdown_from_crash),
-		TEST(save_updates_definition_from_live_disks),
+		TEST(saving_updates_definition_from_live_disks),
 		TEST(hot_plugged_disk_is_kept_after_failover),
 		TEST(disk_moved_to_another_bus_is_not_duplicated),
 		TEST(unsafe_devices_of_running_guest_are_refused),

@@ -733,8 +733,8 @@ static void reply_with_ack(void)
 }
 
 /*
- * S2, S3, G2: libvcs must pass the fence flags, the quorum and the leave reasons to the kernel
- * unchanged. Otherwise, a recovery could start without a fence or without quorum.
+ * libvcs must pass the fence flags, the quorum and the leave reasons to the kernel unchanged
+ * (safety.rst, S2, S3 and G2). Otherwise, a recovery could start without a fence or without quorum.
  */
 static void fence_and_quorum_fields_reach_the_kernel_unchanged(void **state)
 {

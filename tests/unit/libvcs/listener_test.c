@@ -11,11 +11,11 @@
 #include "test.h"
 
 static char trace[1024];
-static const enum vcs_listener_cb *pending;	/* terminated by VCS_LISTENER_CB_NONE */
+static const enum vcs_listener_cb *pending;	/* callbacks to send, up to CB_NONE */
 static uint64_t callback_seq;			/* sequence number of the last callback */
 static int op_error;				/* the result of each operation */
 static int listen_error;
-static int ended_error;				/* 1: the kernel omits the attribute */
+static int ended_error;				/* VCS_A_ERROR of the ENDED callback; 1 omits it */
 static uint32_t local_nodeid;
 static bool complete_later;
 static const struct vcs_listener_options *options;
@@ -380,7 +380,10 @@ static void waiting_for_text_is_sent_to_the_kernel(void **state)
 	vcs_listener_close(listener);
 }
 
-/* S4, S7, G6: these flags determine how the node is fenced and whether it reboots itself. */
+/*
+ * These flags determine how the node is fenced and whether it reboots itself (safety.rst, S4, S7
+ * and G6).
+ */
 static void listener_options_are_sent_to_the_kernel(void **state)
 {
 	for (unsigned int set = 0; set < 8; set++) {

@@ -42,7 +42,7 @@ static struct {
 	uint64_t racing_key;		/* another key that registers along with the local key */
 	unsigned int nr_new_keys;	/* registrations of a path that had no key */
 	bool reserved, persists;
-	bool locks_out, locked_out;	/* like LIO: conflicts after a stale key's removal */
+	bool locks_out, locked_out;	/* as in LIO, removing a stale key causes conflicts */
 	bool has_too_many_keys, has_name_string;
 	bool cannot_abort, cannot_persist, keeps_keys, truncates;
 	bool broken[NR_SLOTS], remapped[NR_SLOTS];
@@ -59,7 +59,7 @@ static struct {
 	uint64_t now_ms, replied_ms;	/* virtual time, and when the disk last replied */
 	bool begun[NR_SLOTS];
 	int unfenced_through;		/* slot of the path that unfenced the disk, or -1 */
-	uint64_t peer_generation;	/* when node 2 joined; the local node joined in 5 */
+	uint64_t peer_generation;	/* generation in which node 2 joined (local node: 5) */
 	bool uses_corosync;
 	int nr_open, query_error;
 	char problem[VCS_RESERVE_TEXT_SIZE];

@@ -152,7 +152,7 @@ static void power_off_is_verified_only_if_all_devices_report_off(void **state)
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
-/* S10: a distrusted device cannot verify that a node is off. */
+/* A distrusted device cannot verify that a node is off (safety.rst, S10). */
 static void distrusted_device_is_not_used(void **state)
 {
 	verify_node_is_off("off", "off", "right");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests what "vcsctl quorum force" verifies and confirms. It runs on node 1 of three. */
+/* Tests which nodes "vcsctl quorum force" verifies and confirms as off, on node 1 of three. */
 #include <getopt.h>
 #include <stdlib.h>
 #include "vcsctl/fence/override.h"

@@ -20,7 +20,7 @@ static void cluster_lock_fails_if_group_is_full(void **state)
 	assert_output("cluster-wide lock for \"vcsctl fence test\": the group is full");
 }
 
-static void run_command_fails_if_group_has_another_level(void **state)
+static void vcsctl_run_fails_if_group_has_another_level(void **state)
 {
 	world.rejection = -EINVAL;
 	assert_int_equal(vcsctl(&cmd_run, "--group web alpha -- true", ""), VCSCTL_ERROR);
@@ -31,7 +31,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(cluster_lock_fails_if_group_is_full, world_setup),
-		cmocka_unit_test_setup(run_command_fails_if_group_has_another_level, world_setup),
+		cmocka_unit_test_setup(vcsctl_run_fails_if_group_has_another_level, world_setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

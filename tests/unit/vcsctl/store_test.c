@@ -92,7 +92,7 @@ static int teardown(void **state)
 	return system(command);
 }
 
-static void store_updates_cluster_fence_and_key_files(void **state)
+static void storing_updates_all_configuration_files(void **state)
 {
 	struct stat st;
 
@@ -119,7 +119,7 @@ static void store_updates_cluster_fence_and_key_files(void **state)
 	assert_true(file_contains(conf.fence_path, "plug = 1\n\n[node 3]"));
 }
 
-/* T3: in a joint configuration, the node being removed may still have to be fenced. */
+/* In a joint configuration, the node being removed may still have to be fenced (safety.rst, T3). */
 static void joint_nodelist_keeps_section_of_removed_node(void **state)
 {
 	(void)state;
@@ -182,9 +182,9 @@ static void store_fails_if_files_come_from_old_backup(void **state)
 	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 
 	/*
-	 * T3: even if its files are outdated, a node must store a nodelist in which its own state
-	 * is VCS_NODELIST_TOMBSTONE. With VCS_NODELIST_REMOVED, the node can still be a member, so
-	 * the store must fail.
+	 * Even if its files are outdated, a node must store a nodelist in which its own state is
+	 * VCS_NODELIST_TOMBSTONE (safety.rst, T3). With VCS_NODELIST_REMOVED, the node can still be
+	 * a member, so the store must fail.
 	 */
 	write_text(conf.nodelist_path, "older");
 	nodelist.stored_version = 0;
@@ -370,7 +370,7 @@ static void user_data_cannot_inject_config_sections(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(store_updates_cluster_fence_and_key_files, setup,
+		cmocka_unit_test_setup_teardown(storing_updates_all_configuration_files, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(joint_nodelist_keeps_section_of_removed_node, setup,
 						teardown),

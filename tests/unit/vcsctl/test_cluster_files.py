@@ -69,7 +69,7 @@ def test_check_describes_a_valid_cluster(check):
     (fence_conf_with_ips('a', 'a'), 'FAIL  node 2    fence device: '
      f'WRONG: [node 1] ({os.uname().nodename}) has the same fence device'),
     ('[node 1]\nagent = /bin/true\n',
-     'FAIL  node 2    {}/fence.conf defines no fence device for that node'),
+     'FAIL  node 2    {}/fence.conf has no section [node 2], so that node has no fence device'),
     ('[node 2]\nagent = /nonexistent\n',
      'FAIL  node 2    cannot execute fence agent /nonexistent'),
     ('[node 2]\nagent = true\n', 'fence.conf:2'),

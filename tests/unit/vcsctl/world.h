@@ -21,15 +21,15 @@ struct world {
 	const char *busy_cluster;	/* leaving this cluster fails with -EBUSY */
 	int fence_err, join_err;
 	const char *err_text;	/* extack text for @fence_err and @join_err */
-	const char *listener;	/* NULL: minigfs */
+	const char *listener;	/* name of the listener; NULL means "minigfs" */
 	bool fence_succeeded;
 	bool storage_fenced;	/* the fences in @pending are storage fences that succeeded */
 	bool rejoined;		/* the cluster log ends with a new join of node 1 */
 	const char *unfence_text;	/* NULL: no method needs unfencing */
 	enum vcs_unfence_state unfence_state;
 	bool agent_unfence_pending;
-	const char *waiting_for;	/* NULL: "quorum" */
-	int64_t joined_s;		/* time of the join; 0: no longer in the log */
+	const char *waiting_for;	/* NULL means "quorum" */
+	int64_t joined_s;		/* time of the join; 0 if no longer in the log */
 	uint32_t refused_node;		/* a node refused for its different nodelist, or 0 */
 	bool refused_node_joined;	/* @refused_node was admitted later */
 	uint32_t group_node;		/* ID of a listener group's only member, or 0 */

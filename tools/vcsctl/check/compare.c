@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl check: compare the configuration between the nodes. The reference for each file is the
- * copy that most nodes have, so the result is the same on every node.
+ * vcsctl check: compare the configuration between the nodes. Each file is compared with the copy
+ * that most nodes have, not with the local copy, so the result is the same on every node.
  */
 #include <errno.h>
 #include "check.h"

@@ -54,9 +54,8 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 		digest_add(builder, CONFIG_ITEM_OPTIONS, "disk=%s%s", disk.name,
 			   vcs_disk_state_suffix(disk.state));
 	/*
-	 * Report a different digest as long as this node has not applied the disk list. "vcsctl
-	 * disk add" and "vcsctl disk remove" wait until all digests match, and so wait for this
-	 * node.
+	 * Make the digest differ from that of the other nodes until this node has applied the disk
+	 * list. "vcsctl disk add" and "vcsctl disk remove" wait until all digests match.
 	 */
 	builder->digest->disks_are_applied = disk_list_is_applied(conf);
 	if (!builder->digest->disks_are_applied)
@@ -125,7 +124,7 @@ static void digest_add_fence_target(struct digest_builder *builder, const struct
 	target_free(target);
 }
 
-/* Iterate over the nodes of fence.conf, because with corosync, NAME.conf lists no nodes. */
+/* Take the node IDs from fence.conf, because NAME.conf lists no nodes if corosync is used. */
 static void digest_add_fence_conf(struct digest_builder *builder, const struct conf *conf)
 {
 	char error[CONFIG_ERROR_MAX];

@@ -30,7 +30,7 @@ struct config_digest {
 void config_digest_compute(struct config_digest *digest, const struct conf *conf, bool conf_valid);
 
 enum digest_match {
-	DIGEST_SKIPPED,		/* not comparable, because another item differs */
+	DIGEST_SKIPPED,		/* not compared, because a related item differs */
 	DIGEST_SAME,		/* equal to the reference */
 	DIGEST_DIFFERENT,
 	DIGEST_MISSING,		/* the file is missing or invalid on this node */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcsctl check: the DLM. GFS2 needs TCP connectivity between the DLMs of all members. A refused
- * connection passes the test: the DLM listens only while a filesystem is mounted, and the TCP reset
- * shows that no firewall drops the packets.
+ * connection counts as success: the DLM listens only while a filesystem is mounted, and the TCP
+ * reset shows that no firewall drops the packets.
  */
 #include <errno.h>
 #include <netdb.h>

@@ -191,7 +191,7 @@ static void check_fence_devices(struct check *check, const struct config *config
 			target_check_agents(target, conf->fence_path, reason, sizeof(reason));
 		else
 			snprintf(reason, sizeof(reason),
-				 "%.200s defines no fence device for that node; add a section [node %u]",
+				 "%.200s has no section [node %u], so that node has no fence device; add the section",
 				 conf->fence_path, node->nodeid);
 		if (*reason) {
 			check_report(check, CHECK_FAIL, check_get_node_label(check, node->nodeid),

@@ -6,7 +6,7 @@
 #include "vcsctl/node_name.h"
 #include "check.h"
 
-/* A nodelist change rewrites NAME.conf and NAME.key at most this long after NAME.nodelist. */
+/* After a nodelist change, NAME.conf and NAME.key are written within this time of NAME.nodelist. */
 #define STORE_SLACK_S 10
 
 /*

@@ -105,8 +105,8 @@ static bool link_replies_to_ping(const json_t *link, int size)
 
 /*
  * Returns true if the DLM's port at the peer's address on @link neither accepts nor refuses a
- * connection. The DLM itself uses the addresses of link 0, so this test detects only the firewall
- * rules that apply to the whole link.
+ * connection. Even on another link, the DLM's packets carry the addresses of link 0, so this test
+ * misses firewall rules that match only those addresses.
  */
 static bool link_drops_dlm_port(const struct check *check, const json_t *link, int number)
 {
@@ -134,8 +134,8 @@ static int link0_mtu(const struct check *check)
 }
 
 /*
- * Report the state of the links from @node to this node. If all link states are unknown, @node is
- * down. Print nothing in that case, because other checks report nodes that are down.
+ * Report the state of the links from @node to this node. Print nothing if all link states are
+ * unknown: @node is then down, which other checks report.
  */
 static void check_links_from_node(struct check *check, const json_t *node)
 {

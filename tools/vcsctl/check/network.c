@@ -106,7 +106,7 @@ static void report_absent_node(struct check *check, const struct peer_link *link
 	bool port_is_closed = peer_port_is_closed(link);
 	char start[100] = "", port[100] = "";
 
-	/* Suggest starting the service, unless a refused join shows that the service is running. */
+	/* Suggest starting the node's service, unless a refused join shows that it is running. */
 	if (!link->refused || port_is_closed)
 		snprintf(start, sizeof(start), "; run \"systemctl start vcs@%s\" on that node",
 			 check->conf->cluster);

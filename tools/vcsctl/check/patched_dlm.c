@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl check: the patched DLM. A kernel falls back to its stock DLM if vcs-dlm-dkms cannot build
- * the module, and apt does not fail in that case.
+ * vcsctl check: the patched DLM. If vcs-dlm-dkms cannot build the module for a kernel, apt still
+ * succeeds, and that kernel uses its stock DLM.
  */
 #include <glob.h>
 #include <sys/utsname.h>

@@ -10,7 +10,7 @@
 #define LISTENER_STALL_MS	10000
 #define RESAMPLE_SECONDS	1
 
-/* Report that this node is not a member: WARN if it has possibly never joined, otherwise FAIL. */
+/* Report that this node is not a member: FAIL if it is known to have left, otherwise WARN. */
 static void report_not_joined(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
@@ -234,8 +234,8 @@ static json_t *get_status_with_wait_cause(struct check *check)
 
 /*
  * Report a stall of this node. Sample the state twice, to ignore the brief waits of a join, a mount
- * or an unmount. Checking the age of "waiting_for" would not work, because the cause may keep
- * changing during a stall.
+ * or an unmount. The age of "waiting_for" would not reveal a stall, because the cause may keep
+ * changing during one.
  */
 static void check_stall(struct check *check)
 {

@@ -79,9 +79,9 @@ static bool files_differ(const char *first_path, const char *second_path)
 }
 
 /*
- * Whether a process of the current user runs program @name, and the installed file now has
- * different contents. @exe is /proc/PID/exe. The "(deleted)" suffix alone is not sufficient,
- * because reinstalling the same build also deletes the old file.
+ * Returns true if @exe, a /proc/PID/exe link, is program @name, and the installed file now has
+ * different contents. The "(deleted)" suffix alone is not sufficient, because reinstalling the same
+ * build also deletes the old file.
  */
 static bool executable_was_replaced(const char *exe, const char *name)
 {
@@ -89,7 +89,7 @@ static bool executable_was_replaced(const char *exe, const char *name)
 	struct stat process;
 
 	snprintf(suffix, sizeof(suffix), "/%s (deleted)", name);
-	/* Skip other users' processes: the user could replace the file with a blocking FIFO. */
+	/* Skip other users' processes: their owner could replace the file with a blocking FIFO. */
 	if (readlink(exe, target, sizeof(target) - 1) < 0 ||
 	    strcmp(strrchr(target, '/') ?: "", suffix) ||
 	    lstat(exe, &process) || process.st_uid != geteuid())
@@ -132,8 +132,8 @@ static void check_running_daemons_are_current(struct check *check)
 
 /*
  * Report installed kernels that lack the modules, because this node could not rejoin after booting
- * such a kernel. A kernel newer than the running one boots by default, and gives FAIL. An older
- * kernel gives WARN.
+ * such a kernel. Report FAIL for a kernel that is newer than the running one, because it boots by
+ * default, and WARN for an older kernel.
  */
 static void check_other_kernels_have_modules(struct check *check, const char *running)
 {

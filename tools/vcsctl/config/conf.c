@@ -277,8 +277,8 @@ static int validate_node(struct ini_file *file, const struct conf *conf, size_t 
 }
 
 /*
- * The userbridge provider does not accept a key. For an out-of-tree provider, the key file is
- * optional.
+ * cman needs a cluster key, and userbridge accepts none. Other providers use one if the file
+ * exists.
  */
 static bool provider_uses_key(const struct conf *conf)
 {

@@ -98,9 +98,9 @@ const struct conf_node *conf_find_node_for_host(const struct conf *conf,
 						char *error, size_t len);
 
 /*
- * Save the node ID of @self on disk. Fails if this host last joined as another node of @conf. The
- * host may then have the wrong address, which would cause the wrong host to be fenced. Does nothing
- * if the host name matches the name of @self. Returns an exit code.
+ * Save the node ID of @self on disk. Fails if this host last joined as another node of @conf,
+ * because the host may have been given that address by mistake, and the wrong host would be fenced.
+ * Does nothing if the host name matches the name of @self. Returns an exit code.
  */
 int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self);
 

@@ -3,8 +3,8 @@
  * Mapping hosts to nodes, and parsing host arguments.
  *
  * The local node is the node whose address is configured on this host. If no node or several nodes
- * match, the host name decides. If the address and the host name match different nodes, that is an
- * error, because a wrong node ID would cause the wrong host to be fenced.
+ * match, the host name decides. It is an error if the address and the host name match different
+ * nodes, because a wrong node ID would cause the wrong host to be fenced.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -211,8 +211,8 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 }
 
 /*
- * Returns true in the initial network namespace, or if the namespace cannot be determined. Each of
- * the other namespaces can run a separate node.
+ * Returns true in the initial network namespace, or if the namespace cannot be determined. Other
+ * namespaces can run further nodes on this host, so the saved node ID does not apply to them.
  */
 static bool is_in_init_netns(void)
 {

@@ -9,8 +9,8 @@
  *	add:	unlisted --> registering --> activating --> active
  *	remove:	active --> removing --> unregistering --> unlisted
  *
- * When an unfinished addition or removal is rolled back, the first transition does not wait for the
- * members, because no member can be ahead of the current state.
+ * The first transition of a rollback does not wait for the members, because no member can have
+ * advanced beyond the current state.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -250,7 +250,7 @@ static json_t *paths_to_json(const char *wwid)
 	return names;
 }
 
-/* Fail early if the disk is missing or in use on this node, before changing the nodelist. */
+/* Before changing the nodelist, fail if the disk is missing or in use on this node. */
 static int check_local_disk(const struct conf *conf, const struct disk_change *disk)
 {
 	int state = conf_disk_state(conf, disk->wwid);

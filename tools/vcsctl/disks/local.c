@@ -138,7 +138,7 @@ static bool query_reserve_module_disk(const struct conf *conf, const char *wwid,
 
 /*
  * Returns true if the kernel has applied the state in @disk. A disk in state REMOVING must also be
- * unused, and this node's key must be registered on a disk that is being added.
+ * unused. A disk that is being added must also have this node's key registered.
  */
 static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk *disk)
 {

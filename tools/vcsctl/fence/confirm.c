@@ -190,7 +190,7 @@ static json_t *get_cluster_if_joining(struct vcsctl *ctl, const char *name)
 	return NULL;
 }
 
-/* Declare @nodeid powered off while this node is joining, so the cluster can form without it. */
+/* While this node is joining, declare @nodeid powered off, so the cluster can form without it. */
 static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 				 bool yes)
 {

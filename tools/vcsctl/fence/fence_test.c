@@ -156,7 +156,7 @@ time_t fence_test_last_pass_time(const char *cluster, uint32_t nodeid, const str
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
 #define STOPPED_RESPONDING	"stopped responding to ping"
-#define POWER_OFF_TIMEOUT_S	20	/* time allowed for the target to go down */
+#define POWER_OFF_TIMEOUT_S	20	/* time allowed for the target to lose power */
 /*
  * After a storage fence, check write access repeatedly, because multipath may fail over to a path
  * that still works.
@@ -206,7 +206,7 @@ static int target_liveness_score(const struct fence_test *test, const int *score
 	return scores[test->node - test->conf.nodes];
 }
 
-/* Measure all liveness scores. Fails if the score of any node but the target has dropped. */
+/* Recheck all nodes. Fails if a node other than the target has lost power or write access. */
 static int check_other_nodes_unaffected(struct fence_test *test, const char *loss)
 {
 	const struct conf *conf = &test->conf;
@@ -310,7 +310,7 @@ static bool tested_level_is_first_and_power_only(const struct fence_test *test)
 /*
  * Set the fence delay of a two-node cluster from the measured fence time. In a fence race, the node
  * with the higher ID waits for this delay, so that the node with the lower ID wins. Add a margin,
- * because there is only one measurement.
+ * because the fence time was measured only once.
  */
 static int fence_delay_update(const struct fence_test *test)
 {
@@ -358,7 +358,7 @@ static int restore_power_or_print_hint(struct fence_test *test, const struct dev
 {
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
-	/* Do not run "on": fence_scsi would register the target's key from the local host. */
+	/* Do not run the action "on": fence_scsi would register the target's key from this host. */
 	printf("The node is still fenced: its disk access is off (fence agent %s, plug %s).\n"
 	       "If GFS2 is still mounted on the fenced node, reboot that node first.\n"
 	       "To unfence the node, run %s with \"-o on\" on the fenced node.\n",
@@ -417,8 +417,8 @@ static void remove_provisional_distrust(const struct fence_test *test)
 static int verify_power_devices(struct fence_test *test, int agents_ret)
 {
 	/*
-	 * If an agent has failed, for example because it could not log in, the device stays
-	 * distrusted only if another host went down.
+	 * An agent error, such as a failed login, does not show that the device controls the wrong
+	 * host. Keep the device distrusted only if another host went down.
 	 */
 	int ret = agents_ret ? check_other_nodes_unaffected(test, STOPPED_RESPONDING) :
 			       verify_power_fence(test);
@@ -439,9 +439,9 @@ static void set_termination_signal_handler(sighandler_t handler)
 
 /*
  * Fence the target with all tested devices, verify the effect, then switch the power devices back
- * on. Also switch on a device whose agent failed, because the device may have cut the power anyway.
+ * on. Run "on" even if an agent failed, because its device may have cut the power anyway.
  */
-static int fence_verify_and_power_on(struct fence_test *test)
+static int fence_target_and_restore(struct fence_test *test)
 {
 	const struct device *device, *last = NULL;
 	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
@@ -515,8 +515,8 @@ static int make_target_leave_cluster(const struct fence_test *test)
 	size_t fences;
 
 	/*
-	 * If vcs-guestd is running, the node can leave only after a drain. The drain migrates
-	 * nothing: if a guest were still running, the preceding unmount would have failed.
+	 * If vcs-guestd is running, the node must leave with "vcsctl node drain". That command
+	 * migrates nothing here: a running guest would have made the preceding unmount fail.
 	 */
 	snprintf(command, sizeof(command),
 		 "%s && if [ -S %s ]; then vcsctl node drain %s; else vcsctl cluster down %s; fi",
@@ -563,7 +563,9 @@ static int prompt_for_fence_test(const struct fence_test *test)
 					   "tested");
 }
 
-/* Record the liveness scores before the fence. Fails if the target is not fully healthy. */
+/*
+ * Record each node's state before the fence. Fails if the target is already down or cannot write.
+ */
 static int measure_baseline_liveness(struct fence_test *test)
 {
 	const struct conf *conf = &test->conf;
@@ -644,7 +646,7 @@ static int run_fence_device_test(struct fence_test *test, const char *device, bo
 	if (!ret && !yes)
 		ret = prompt_for_fence_test(test);
 	ret = ret ?: fence_test_acquire_lock() ?: measure_baseline_liveness(test) ?:
-	      target_prepare_for_fence(test) ?: fence_verify_and_power_on(test);
+	      target_prepare_for_fence(test) ?: fence_target_and_restore(test);
 	if (ret)
 		return ret;
 	printf("%s: %s %s again; the fence test passed and was recorded%s\n", test->cluster,

@@ -4,8 +4,8 @@
  *
  * Each commit appends a log header with a higher sequence number, so a journal whose highest number
  * changes has a running owner. The last header also shows whether the journal is clean, which is
- * the case after an unmount or a replay. An idle node commits nothing, so its disk heartbeat is
- * watched too.
+ * the case after an unmount or a replay. A running node that does not write commits nothing, so the
+ * disk heartbeats are watched too.
  */
 #include <endian.h>
 #include <errno.h>
@@ -33,8 +33,8 @@
  *
  * Writes to the journals of live peers are expected, so those journals must be identified. The
  * kernel knows which nodes have a filesystem mounted, and vcs-dlmd knows their journal IDs.
- * Comparing the number of active journals with the number of live peers would not work: a live peer
- * may be idle while a missing node is writing.
+ * Comparing the number of active journals with the number of live peers would not work: the numbers
+ * also match if a live peer writes nothing while a missing node is writing.
  */
 
 #define KEY_MAX	128
@@ -134,8 +134,8 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 		}
 	}
 	/*
-	 * Tolerate one active journal for each peer whose journal ID is unknown. If a missing node
-	 * has the filesystem mounted, tolerate no such journal, because that node could be the
+	 * Each peer whose journal ID is unknown may account for one active journal. Make no such
+	 * allowance if a missing node has the filesystem mounted, because that node could be the
 	 * writer.
 	 */
 	peers.tolerated = used_by_missing_node ? 0 : unidentified;
@@ -277,7 +277,7 @@ static uint32_t find_heartbeat_outside_partition(struct disk *disk,
 	return 0;
 }
 
-/* Reads need no error checks here, because a failed read exits; see disk_read_or_exit(). */
+/* Reads need no error checks here, because disk_read_or_exit() exits on failure. */
 static void watch_journals_for_writes(struct layout *layout, const char *lock_table,
 				      const struct journal_watch *watch,
 				      struct journal_activity *activity)
@@ -395,8 +395,8 @@ static bool sysfs_has_file(const char *sysfs, const char *pattern)
 /*
  * Returns true if the block device has a device number and at least MIN_DEVICE_SECTORS sectors, and
  * neither the device nor its parent has holders. If there are holders, the device stacked on top is
- * examined instead. With multipath, for example, one path may fail while the disk is still
- * readable.
+ * examined instead. Otherwise, one failed path of a multipath device would make a readable disk
+ * look unreadable.
  */
 static bool device_should_be_examined(const char *sysfs)
 {

@@ -21,7 +21,7 @@ struct journal_peers {
 	uint64_t journals;
 	/* A live peer that has the filesystem mounted, but whose journal ID is unknown; or 0. */
 	uint32_t unidentified_node;
-	/* How many other journals may be active; peers with unknown journal IDs may own them. */
+	/* Number of active journals outside @journals that peers with unknown IDs may own. */
 	unsigned int tolerated;
 };
 
@@ -56,7 +56,7 @@ struct journal_activity {
 	/* Lock table of a filesystem in which an unknown node is writing to journal @journal. */
 	char active[GFS2_LOCKNAME_LEN];
 	unsigned int journal;
-	/* A node that writes disk heartbeats to @active, although no journal is active; or 0. */
+	/* If no journal is being written: a node that writes disk heartbeats to @active, or 0. */
 	uint32_t heartbeat_node;
 	/* A live peer whose journal ID is unknown, and which may own @journal; 0 if none. */
 	uint32_t possible_owner;

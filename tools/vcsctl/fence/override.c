@@ -53,9 +53,9 @@ struct override {
 	struct target *targets[VCS_NODELIST_MAX_NODES];
 	size_t nr_nodes;
 	struct cluster_snapshot snapshot;
-	/* The ID of this node. Before the join completes, the ID is taken from the nodelist. */
+	/* The local node ID, which comes from the nodelist until the join has completed. */
 	uint32_t self;
-	/* The node whose half of the votes wins an even split; 0 if there is none. */
+	/* In an even split, the half that includes this node ID keeps quorum; 0 if none. */
 	uint32_t tie_breaker;
 	bool several_clusters;
 	/* The local fence.conf may be outdated, because the latest nodelist is not stored yet. */
@@ -205,8 +205,8 @@ static enum power_state query_node_power(const struct override *override,
 /*
  * Refuse the override if this node is inquorate and the missing nodes could form a quorum, because
  * those nodes might be a healthy majority that must not be powered off. Nodes whose fence devices
- * report "off" are not counted. While this node is joining, the kernel reports a quorum of 0, so
- * any powered-on node causes a refusal.
+ * report "off" are not counted. While this node is joining, the kernel reports that quorum needs 0
+ * votes, so the override is refused if any missing node is powered on.
  */
 static int check_missing_nodes_lack_quorum(const struct override *override)
 {
@@ -593,8 +593,8 @@ static int check_no_journal_activity(const struct override *override, unsigned i
 }
 
 /*
- * Returns true if any node uses vcs_dlm, whose lockspace groups have the level "fs". Also check for
- * the local module, because the list of groups is empty until this node has joined.
+ * Returns true if any node uses vcs_dlm, whose lockspace groups have the level "fs". Also check
+ * whether vcs_dlm is loaded here, because no groups are listed until this node has joined.
  */
 static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
 {
@@ -625,11 +625,11 @@ static int check_journals_for_commit_interval(const struct override *override)
 
 /*
  * Check the journals for writers, then power off the nodes. If the fence devices do not confirm the
- * power-off, also check the mounts of the missing nodes, and watch the journals for longer. The
- * mount check is skipped otherwise, because it can be impossible to pass: a lockspace that has no
- * local disk may not belong to GFS2, so there would be no disk to attach.
+ * power-off, also check the mounts of the missing nodes, and watch the journals for longer. After a
+ * confirmed power-off, skip the check of the mounts. That check requires a local disk for each
+ * lockspace of a missing node, which is impossible if the lockspace does not belong to GFS2.
  */
-static int verify_journals_idle_then_fence(struct override *override)
+static int verify_no_writers_then_fence(struct override *override)
 {
 	json_t *found = json_object();
 	int ret = check_no_journal_activity(override, JOURNAL_WATCH_SHORT_S, found) ?:
@@ -701,11 +701,11 @@ static int refuse_if_maybe_storage_fenced(const struct override *override)
 			   override_node_label(override, found));
 }
 
-static int verify_inactive_then_fence(struct override *override)
+static int verify_no_activity_then_fence(struct override *override)
 {
 	mark_nodes_declared_off(override);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
-	if (check_no_network_activity(override) || verify_journals_idle_then_fence(override))
+	if (check_no_network_activity(override) || verify_no_writers_then_fence(override))
 		return VCSCTL_ERROR;
 	return VCSCTL_OK;
 }
@@ -720,7 +720,7 @@ int override_verify_nodes_off(struct vcsctl *ctl, const char *cluster, const uin
 	ret = load_cluster_state(&override, nodeids) ?: refuse_if_run_on_witness(&override) ?:
 	      check_nodes_are_not_live_members(&override) ?:
 	      refuse_if_maybe_storage_fenced(&override) ?:
-	      verify_inactive_then_fence(&override);
+	      verify_no_activity_then_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
 			declared_off_remove(override.conf.cluster, nodeids[nr]);
@@ -762,13 +762,13 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 }
 
 /*
- * An unclean journal causes the join to be refused only if another node is also powered on. The
- * journal alone could result from a crash of this node, and a powered-on node in fence.conf may
- * never have been added to the cluster. Skip this test if NAME.nodelist exists, because that file
- * cannot be edited by hand and so lists every node.
+ * Refuse the join if a journal is unclean and another node in fence.conf is powered on. Neither
+ * fact is enough on its own: the journal could be unclean because this node crashed, and the
+ * powered-on node may never have been added to the cluster. Skip this test if NAME.nodelist exists,
+ * because that file cannot be edited by hand and so lists every node.
  *
- * Treat a filesystem that cannot be examined like one with an unclean journal. Refusing outright
- * would be wrong, because a shared logical volume is never active before the join.
+ * Treat a filesystem that cannot be examined like one with an unclean journal. Such a filesystem
+ * alone must not prevent the join, because a shared logical volume is never active before the join.
  */
 int override_verify_single_node_join(struct vcsctl *ctl, const char *cluster, uint32_t self)
 {

@@ -33,7 +33,7 @@
  * within this time.
  */
 #define SETTLE_S		6
-/* Reservations have no device settings to hash, so test_record_save() gets this digest. */
+/* The digest for test_record_save(); reservations have no device settings to hash. */
 #define RESERVE_DIGEST		0
 
 struct reserve_test {
@@ -133,9 +133,7 @@ static int watchdog_measure_reset_time(struct reserve_test *test)
 	char script[256];
 	uint64_t begin;
 
-	/*
-	 * The cluster fences a failed node only if it was in a group, so have the target join one.
-	 */
+	/* Make the target join a group: a failed node that was in no group is not fenced. */
 	snprintf(script, sizeof(script),
 		 "vcsctl run -g fence-test %s -- sleep %d </dev/null >/dev/null 2>&1 & kill -USR1 $(pidof vcs-watchdogd)",
 		 test->cluster, RESET_TIMEOUT_S);
@@ -217,8 +215,8 @@ static json_t *wait_until_target_is_fenced(const struct reserve_test *test, bool
 }
 
 /*
- * Returns true if @fence was carried out with reservations. Besides the method "reserve", this is
- * true of the method "lease", because a lease expires only after a preempt. The method
+ * Returns true if @fence was carried out with reservations. The method "lease" counts as well as
+ * "reserve", because a node's lease expires only after its key has been preempted. The method
  * "before-removal" with the state "storage-fenced" also qualifies: only reservations can
  * storage-fence a node that is still in the view of a two-node cluster.
  */
@@ -303,8 +301,8 @@ static int target_wait_for_boot(const struct reserve_test *test)
 }
 
 /*
- * Check that vcs-watchdogd on the target has not marked the watchdog as too slow. The measurement
- * from this node is not sufficient, because a lost ICMP reply can make a slow watchdog look fast.
+ * Check that vcs-watchdogd on the target has not marked the watchdog as too slow. The reset time
+ * that this node measured may be too short, because a lost ping reply looks like the reset.
  */
 static int verify_watchdog_not_marked_slow(const struct reserve_test *test)
 {
@@ -328,7 +326,7 @@ static int test_with_watchdog(struct reserve_test *test)
 
 	if (ret)
 		return ret;
-	/* Verify the fence even if the watchdog has failed the test, because the node is down. */
+	/* Even if the reset time was wrong, the node is down, so verify that it is fenced. */
 	watchdog_ret = watchdog_check_reset_time(test);
 	ret = verify_key_was_preempted(test) ?: verify_lease_expiry(test) ?:
 	      verify_other_members_survived(test) ?: watchdog_ret ?: target_wait_for_boot(test) ?:

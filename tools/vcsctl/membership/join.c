@@ -53,9 +53,10 @@ static void choose_timing_profile(const struct vcsctl *ctl, struct join_request 
 
 /*
  * Unfencing: a storage fence agent must grant a node access before the node can use the disks. The
- * agent must run after the node has become a member, because the node's earlier fences are complete
- * only then. The agent must finish before the node enters a group; otherwise a new fence could race
- * with the agent. So the kernel keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
+ * agent must run after the node has become a member, because until then an earlier fence of the
+ * node may still be in progress. The agent must finish before the node enters a group; otherwise a
+ * new fence could race with the agent. The kernel therefore keeps the node out of all groups until
+ * VCS_CMD_UNFENCE_DONE.
  */
 
 static const char *get_fence_conf_path(const struct join_request *join)
@@ -361,8 +362,9 @@ static int report_join_error(const struct join_request *join, const struct vcs_e
 	const char *where = config_error_location(join, e->text);
 
 	/*
-	 * EEXIST: already joined with different options. Print only a warning if a nodelist change
-	 * may have rewritten NAME.conf, or if the caller accepts an existing membership.
+	 * EEXIST means that the cluster was already joined with different options. Treat this as a
+	 * warning if a nodelist change may have rewritten NAME.conf since, or if
+	 * @join->adopt_existing is set.
 	 */
 	if (e->err == EEXIST && join->conf &&
 	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {

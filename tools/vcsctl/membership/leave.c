@@ -58,8 +58,8 @@ static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
 /*
  * Send the leave request. A leave fails while any local listener is in a group, and vcs-fenced
  * briefly joins a group to tell the other nodes about a distrusted fence device. Retry until
- * vcs-fenced has left that group. Always retry at least once, because the daemon may have left just
- * after the request failed.
+ * vcs-fenced has left that group. Always retry at least once, because vcs-fenced may have left the
+ * group just after the request failed.
  */
 static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool force)
 {
@@ -78,7 +78,7 @@ static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool f
 
 /*
  * Warn that quorum will be lost, and prompt if stdin is a terminal. Scripts get no prompt, because
- * a script that shuts down the whole cluster is bound to lose quorum.
+ * losing quorum is unavoidable when a script shuts down all nodes.
  */
 static int prompt_on_quorum_loss(const char *name, int64_t remaining, int64_t quorum)
 {
@@ -223,7 +223,8 @@ static bool quorum_needs_local_vote(struct vcsctl *ctl, const char *name)
 
 /*
  * Delay the leave while other nodes need this node's vote: during a cluster-wide shutdown, they
- * need quorum to unmount. Wait at most VOTE_HOLD_S, in case the other nodes are staying up.
+ * need quorum to unmount. Wait at most VOTE_HOLD_S, because the other nodes may not be shutting
+ * down.
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 {

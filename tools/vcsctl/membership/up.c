@@ -14,8 +14,8 @@
 #include "join.h"
 
 /*
- * Bootstrap tracking. A new cluster waits for all nodes before it forms, so that a node that is
- * still being installed is not fenced. Once all nodes have been members at the same time, the list
+ * Bootstrap tracking. A new cluster does not form until all nodes are up; otherwise it would fence
+ * a node that is still being installed. Once all nodes have been members at the same time, the list
  * of nodes is saved in a file, the bootstrap record. From this host's next boot on, a majority is
  * then enough to form the cluster.
  *

@@ -19,8 +19,8 @@ struct add_args {
 };
 
 /*
- * Choose a node ID that was never used (safety.rst, T4). If the host is already in the nodelist,
- * because the command is being repeated, choose its existing ID.
+ * Choose a node ID that was never used. If the host is already in the nodelist, because the command
+ * is being repeated, choose its existing ID.
  */
 static int choose_new_nodeid(struct change *change, struct add_args *args)
 {
@@ -237,10 +237,10 @@ const struct vcsctl_cmd cmd_node_add = {
 };
 
 /*
- * vcsctl node remove takes two steps (safety.rst, T3). First the node loses its vote and is told to
- * leave. Once the node has left, its nodelist entry becomes a tombstone, and the node is never
- * fenced again. With --powered-off, the administrator asserts that the node is off, and the first
- * step needs no quorum.
+ * "vcsctl node remove" takes two nodelist changes (safety.rst, T3). First the node loses its vote
+ * and is told to leave. Once the node has left, its nodelist entry becomes a tombstone (a permanent
+ * record of the removal), and the node is never fenced again. With --powered-off, the administrator
+ * asserts that the node is off, and the first change needs no quorum.
  */
 
 enum { OPT_OFF = 256 };
@@ -251,7 +251,7 @@ struct remove_args {
 	/* For each of @nodeids, whether to confirm its fence once the removal has been forced. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
-	bool may_be_outdated;	/* an offline node may not know that it lost its vote */
+	bool may_be_outdated;	/* an offline node may think it still has a vote */
 };
 
 static int revoke_votes_in_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
@@ -473,9 +473,9 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 }
 
 /*
- * Returns true if this command may confirm the fence of @nodeid after forcing its removal.
- * Confirming is not allowed if an earlier, completed nodelist change already marked the node as
- * removed.
+ * Returns true if this command may confirm the fence of @nodeid after forcing its removal. Returns
+ * false if the node is already marked as removed and no nodelist change is in progress (even
+ * config_version).
  */
 static bool may_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 {
@@ -540,11 +540,11 @@ struct set_args {
 };
 
 /*
- * Refuse to change any fence device while a node that was missing when quorum was forced has not
- * rejoined. If such outdated nodes formed their own cluster, they would still use the previous
- * device, which may control another host by then (safety.rst, T5). Even an outdated node's own
- * device must not change, because that device can share fence.conf sections with the devices of
- * other nodes.
+ * A node is outdated if it was missing when quorum was forced, and has not rejoined. Refuse to
+ * change any fence device while such a node exists. If the outdated nodes formed their own cluster,
+ * they would still use the previous device, which may control another host by then (safety.rst,
+ * T5). Even an outdated node's own device must not change, because that device can share fence.conf
+ * sections with the devices of other nodes.
  */
 static int check_no_node_is_outdated(struct change *change, const struct nodelist *nodelist)
 {

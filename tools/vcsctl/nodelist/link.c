@@ -167,11 +167,11 @@ static int refuse_to_remove_last_link(struct change *change, uint32_t nodeid, un
 }
 
 /*
- * Fail if @link is the only link on which a node replies to ping. The link states alone are not
+ * Fail if @link is the only link on which a node replies to ping. The kernel's link states are not
  * enough, because they cover only inbound packets. The pings can take seconds, so they are sent
  * only once, outside the retry loop of change_apply().
  */
-static int check_other_link_replies(struct change *change, unsigned int link)
+static int check_another_link_works(struct change *change, unsigned int link)
 {
 	const struct nodelist_entry *node;
 
@@ -220,7 +220,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s has no link %u; see \"vcsctl link list\"",
 				  change.conf.cluster, link);
 	else
-		ret = check_other_link_replies(&change, link) ?:
+		ret = check_another_link_works(&change, link) ?:
 		      change_apply(&change, remove_link_from_nodelist, &link);
 	if (!ret) {
 		change_printf(&change, "Removed link %u from %s.\n", link, change.conf.cluster);

@@ -205,7 +205,7 @@ bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist)
 	       (nodelist->stored_version > 0 ? nodelist->stored_version : 0);
 }
 
-/* Polling is needed, because the kernel sends no event when a member has stored the nodelist. */
+/* A change is polled, because the kernel sends no event when a member has stored the nodelist. */
 #define CHANGE_POLL_MS		100
 #define CHANGE_BACKOFF_MS	500
 #define CHANGE_PROGRESS_MS	3000
@@ -229,10 +229,10 @@ static bool arg_is_cluster_name_or_path(const char *arg)
 }
 
 /*
- * Check that the initial nodelist omits no former member, because a join that uses the module
- * parameter join= has not been checked. The check must precede the first nodelist change:
- * afterwards, a hand-edited address cannot be distinguished from an address that the cluster has
- * agreed on.
+ * Check that the initial nodelist omits no former member. vcsctl normally checks this when it
+ * joins, but a join through the module parameter join= bypasses vcsctl. The check must precede the
+ * first nodelist change: afterwards, a hand-edited address cannot be distinguished from an address
+ * that the cluster has agreed on.
  */
 static int change_check_initial_nodelist(const struct change *change)
 {
@@ -319,9 +319,9 @@ void change_attach_fence_sections(const struct change *change, struct nodelist *
 		return;
 	nodelist_user_data_set(nodelist, nodeid, "fence", json_incref(sections));
 	/*
-	 * Tag the sections with the even config_version that marks this change as complete. The
-	 * odd, in-progress version is unsuitable, because a different change may reuse it after a
-	 * power failure.
+	 * Tag the sections with the even config_version that the nodelist will have once this
+	 * change is complete. Do not use the odd, in-progress version, because a different change
+	 * may reuse that number after a power failure.
 	 */
 	nodelist_user_data_set(nodelist, nodeid, "at", json_integer(nodelist->config_version + 2));
 }
@@ -460,8 +460,8 @@ static int change_submit_nodelist(struct change *change, struct nodelist *next)
 	const struct nodelist *cur = &change->nodelist;
 
 	/*
-	 * Set two_node if there will be two voters, unless the cluster already has two voters and
-	 * does not use two_node. Never set two_node if one node is a witness: a witness cannot be
+	 * Set two_node if there will be two voters, but keep it off in a cluster that already runs
+	 * two voters without it. Never set two_node if one node is a witness: a witness cannot be
 	 * fenced, so the witness would win every fence race against the other node.
 	 */
 	next->two_node = nodelist_has_two_voters(next) && !nodelist_has_witness(change, next) &&

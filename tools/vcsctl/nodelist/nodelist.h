@@ -29,7 +29,7 @@ struct nodelist_entry {
 	struct node_links links;	/* to change link 0, set @addr instead */
 	uint16_t port;
 	bool has_stored;
-	bool outdated;			/* was missing when quorum was forced */
+	bool outdated;			/* the node was missing when quorum was forced */
 };
 
 struct nodelist {
@@ -45,7 +45,7 @@ struct nodelist {
 	json_t *user_data;
 	bool has_key;
 	unsigned char key[VCS_KEY_LEN];
-	size_t blob_len;	/* size of @blob; 0 if this version must not be stored */
+	size_t blob_len;	/* size of @blob; 0 if this nodelist must not be stored */
 	unsigned char blob[VCS_NODELIST_BLOB_MAX];
 };
 
@@ -75,8 +75,9 @@ bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist);
 
 /*
  * Nodelist changes. A command describes the desired nodelist with an edit callback. The callback is
- * applied repeatedly until the kernel's nodelist matches, because a concurrent change or a
- * coordinator failure can abort an attempt. An interrupted command is therefore safe to repeat.
+ * applied repeatedly until the kernel's nodelist has the desired contents, because a concurrent
+ * change or a coordinator failure can abort an attempt. An interrupted command is therefore safe to
+ * repeat.
  */
 
 #define CHANGE_TIMEOUT_S	30

@@ -5,8 +5,8 @@
  * The command forces a nodelist in which the missing nodes have no votes. Unlike removed nodes, the
  * missing nodes can rejoin. If they come back as a separate partition, their old nodelist still
  * lists the surviving nodes, so that partition fences the survivors before writing to the storage.
- * A fenced survivor does not rejoin while the missing nodes could be running a cluster (safety.rst,
- * T5).
+ * A fenced survivor does not rejoin as long as the missing nodes could be running their own cluster
+ * (safety.rst, T5).
  */
 #include <poll.h>
 #include <string.h>
@@ -108,8 +108,8 @@ static int revoke_missing_node_votes(struct change *change, struct nodelist *nod
 }
 
 /*
- * Confirm the fence of @nodeid. Errors are ignored, because the fence has then either completed
- * already or remains pending, which "vcsctl status" shows.
+ * Confirm the fence of @nodeid. Errors are ignored: either the fence has already completed, or it
+ * remains pending and "vcsctl status" shows it.
  */
 static void confirm_fence(struct change *change, uint32_t nodeid, const json_t *incarnation)
 {

@@ -118,7 +118,7 @@ static int store_fence_sections_of_version(const struct conf *conf, const struct
 	return 0;
 }
 
-/* Apply the new fence.conf updates in version order, since several can affect one device. */
+/* Apply the new fence.conf updates oldest first, because several can affect the same device. */
 static int store_fence_sections(const struct conf *conf, const struct nodelist *nodelist)
 {
 	int64_t version = nodelist->stored_version > 0 ? nodelist->stored_version : 0;
@@ -264,7 +264,7 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 /*
  * Returns true if this node has missed a fence.conf update, as after a restore from backup. The
  * outdated fence.conf could cause the wrong host to be powered off. The caller therefore does not
- * store the nodelist, and vcs-fenced then refuses to fence. Returns false if the nodelist file is
+ * store the nodelist, which makes vcs-fenced refuse to fence. Returns false if the nodelist file is
  * already current. Also returns false if this node's removal is complete: a removed node never
  * fences again, and must be able to store that removal (safety.rst, T3).
  */
@@ -298,7 +298,8 @@ int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
 
 /*
  * Pass the disk list to the kernel, but only if the list matches the digest in the nodelist.
- * Without this attribute, a joining node is not unfenced, and a member keeps its old list.
+ * If the kernel gets no list, a joining node does not get access to the disks, and a member keeps
+ * its old list.
  */
 static void put_stored_disk_list_attr(struct vcsctl *ctl, const struct conf *conf,
 				      const struct nodelist *nodelist)

@@ -92,8 +92,8 @@ void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster)
 	if (!has_lockspace || state.overflow)
 		return;
 	/*
-	 * List the nodes that lack the fix. Skip a node that has not joined a lockspace yet,
-	 * because that node's mount may still be refused.
+	 * List the nodes that lack the fix. Skip a node that has not joined a lockspace yet: it
+	 * does not use the DLM, and its mount may still be refused.
 	 */
 	unfixed = json_array();
 	while ((nodeid = direct_io_next_node_without_fix(&state, IN_LOCKSPACE, nodeid)))

@@ -118,8 +118,9 @@ static bool kernel_has_cluster(struct vcsctl *ctl, const char *name)
 }
 
 /*
- * Always include the listeners whose cluster does not exist yet, even if another cluster is
- * selected, because those listeners may have been configured with the wrong cluster name.
+ * Always include the listeners that are waiting for a cluster that does not exist, even if the user
+ * named another cluster, because those listeners may have been configured with the wrong cluster
+ * name.
  */
 static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 {

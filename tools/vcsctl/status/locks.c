@@ -100,7 +100,7 @@ static void glock_add_if_contended(const struct glock *glock, const char *locksp
 	char resource[40];
 	json_t *lock;
 
-	/* Skip uncontended glocks, and iopen glocks, for which waits are always brief. */
+	/* Skip uncontended glocks. Also skip iopen glocks, because waits for them are brief. */
 	if (glock->type == GLOCK_IOPEN || (!json_array_size(glock->waiters) && !glock->demote_s))
 		return;
 	/* A demote request means that a remote node is waiting, so add a placeholder waiter. */

@@ -144,9 +144,9 @@ static bool log_entry_starts_join(const json_t *entry)
 }
 
 /*
- * Return the last log entry that says why @nodeid is not a member, or NULL. A refusal that predates
- * this node's latest join is ignored, because the configuration may have been corrected since.
- * Entries that predate the last join of @nodeid are ignored too.
+ * Return the last log entry that says why @nodeid is not a member, or NULL. Entries from before
+ * @nodeid last joined are ignored. So is a refusal from before the local node's latest join,
+ * because the configuration may have been corrected since.
  */
 static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 {
@@ -236,7 +236,7 @@ static void node_set_absent_state(json_t *node, const json_t *cluster, const jso
 	else if (vcs_json_true(node, "local"))
 		state = "offline";
 	json_object_set_new(node, "node_state", json_string(state));
-	/* Without a view, a logged leave or failure may be stale, so show only refused joins. */
+	/* While this node has no view, a logged departure may be stale; show only refused joins. */
 	if (!entry || (!cluster_has_view(cluster) && !log_entry_has_code(entry, "refused")))
 		return;
 	json_object_set(node, "reason", json_object_get(entry, "text"));
@@ -254,7 +254,9 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	bool in_view;
 	size_t i;
 
-	/* Do not read the members after a leave: the kernel still reports its last view. */
+	/*
+	 * Do not read the members after this node has left: the kernel would report a stale view.
+	 */
 	if (cluster_has_view(cluster))
 		nodes = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
 	nodes = nodes ?: json_array();

@@ -199,8 +199,8 @@ static bool dlm_is_releasing_lockspace(struct vcsctl *ctl, const char *cluster)
 	if (!vcs_dlm_is_loaded())
 		return dlm_has_memberless_lockspace(cluster);
 	/*
-	 * vcs_dlm keeps its observer listener registered until the DLM has released the last
-	 * lockspace. A first mount also passes through this state briefly.
+	 * vcs_dlm keeps its observer registered until the DLM has released the last lockspace. The
+	 * test is also true for a moment during the first mount.
 	 */
 	return !cluster_has_lockspace(ctl, cluster) &&
 	       cluster_has_listener(ctl, cluster, "vcs_dlm");

@@ -135,8 +135,8 @@ static void summary_collect_guests(struct summary *s, const json_t *listeners)
 }
 
 /*
- * Whether a fence is pending, or this node is joining or inquorate. The cluster may then be waiting
- * for a missing node, which the administrator could declare powered off.
+ * Whether a fence is pending, or this node is joining or inquorate. In these states, the cluster
+ * may be waiting for a missing node.
  */
 static bool cluster_may_wait_for_missing_node(const struct summary *s)
 {

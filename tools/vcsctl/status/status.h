@@ -66,7 +66,8 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 json_t *nodes_find(const json_t *nodes, uint32_t nodeid);
 /*
  * Ping each of @nodes that is neither local nor online, and set its "responds_to_ping". The key is
- * not set if the ping cannot be sent, for example without root. Takes a second if a node is silent.
+ * not set if the ping cannot be sent, for example without root. Takes one second if any node does
+ * not reply.
  */
 void nodes_ping_missing(json_t *nodes);
 /* Returns the links of all @nodes as one array, each with the "nodeid" and "name" of its node. */

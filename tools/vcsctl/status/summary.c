@@ -104,7 +104,7 @@ static bool lacks_votes_for_quorum(const json_t *c)
 	       vcs_json_int(c, "present_votes") < vcs_json_int(c, "quorum");
 }
 
-/* Whether this node left on request. If membership ends for any other reason, "error" is set. */
+/* Whether this node left on request. After any other departure, the kernel sets "error". */
 static bool node_left_voluntarily(const json_t *cluster)
 {
 	return (cluster_in_state(cluster, "leaving") || cluster_in_state(cluster, "left")) &&
@@ -186,7 +186,7 @@ static bool node_is_member_without_vote(const json_t *node)
 	return vcs_json_true(node, "in_view") && !vcs_json_int(node, "votes");
 }
 
-/* Continue the quorum field with @text and the nodes that satisfy @match, if there are any. */
+/* If any nodes satisfy @match, add a line with @text and their names to the "quorum" field. */
 static void print_nodes_in_quorum_field(const struct summary *s, const char *text,
 					bool (*match)(const json_t *node))
 {
@@ -399,7 +399,7 @@ static const char *fence_method_status_text(const struct summary *s, const json_
 	return strcmp(state, "degraded") ? "ready" : "degraded";
 }
 
-/* Append who is fencing the node. Without quorum, only a pre-quorum fence can be running. */
+/* Append the progress of @fence. Without quorum, only a pre-quorum fence can be running. */
 static void append_fence_activity(const struct summary *s, char *text, const json_t *fence)
 {
 	uint32_t actor = vcs_json_int(fence, "actor");
@@ -728,8 +728,8 @@ static void advise_on_quorum(const struct summary *s, char *text)
 	const char *provider = vcs_json_str(s->cluster, "provider");
 
 	/*
-	 * In a two-node partition, each node would advise powering off its peer, so also suggest
-	 * repairing the network.
+	 * If the network between two nodes has failed, this command advises on each node to power
+	 * off the other, so also suggest repairing the network.
 	 */
 	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, false, text)) {
 		text_append(text, "; if only the network has failed, repair the network instead");

@@ -92,7 +92,7 @@ disk:	mov	$packet, %si
 	jc	halt
 	ret
 
-/* The BIOS cannot flush, and QEMU enables the write cache after a migration. */
+/* QEMU enables the write cache after a migration. The BIOS cannot flush, so use an IDE command. */
 flush:	mov	$IDE_COMMAND, %dx
 	mov	$IDE_FLUSH, %al
 	out	%al, %dx

@@ -103,7 +103,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	puts("");
 	recovery = change->id;
 	send_message_count(listener, change);
-	/* A joining member completes the recovery when it receives the message count. */
+	/* A joining member acknowledges start() later, when it has received the message count. */
 	if (!manual_ack && count_known)
 		vcs_listener_done(listener, recovery, 0);
 }

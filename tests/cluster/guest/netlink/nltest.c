@@ -364,7 +364,8 @@ static void test_corrupt_messages(void)
 #define SECRET "a secret of thirty-two bytes...."
 
 /*
- * Checks that the raw reply to @msg omits the key. Without NETLINK_CAP_ACK, errors echo requests.
+ * Checks that the raw reply to @msg omits the key. Without NETLINK_CAP_ACK, an error reply normally
+ * includes a copy of the request.
  */
 static void check_key_not_in_reply(const char *name, struct nl_msg *msg)
 {

@@ -3,7 +3,7 @@
  * The log format of the shared disk.
  *
  * Records are appended in the order in which the disk server applied them. Each is this header,
- * little endian, followed by @payload bytes. lab/nbdlog.py reads the log; keep the two in step.
+ * little endian, followed by @payload bytes. lab/nbdlog.py reads the log; keep the two in sync.
  *
  *   OPEN, CLOSE   a guest has connected or disconnected. CLOSE is written after
  *                 the last request of the connection has been applied, so no
