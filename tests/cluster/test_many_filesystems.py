@@ -188,7 +188,7 @@ def inject_faults_during_recovery(cluster, fault, nr_reloads):
     for victim in victims:
         cluster.wait_fenced(victim, since)
     for nodeid in reloaded:
-        lab.wait_for('filesystems can be mounted', nodeid, 'dlmd', since)
+        gfs2.wait_dlmd_reloaded(cluster[nodeid], since)
     return victims
 
 

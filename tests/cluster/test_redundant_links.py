@@ -218,6 +218,9 @@ def test_links_are_reported_added_and_removed_online(lab):
     nft.add_firewall(lab.hosts[2], 'input', 'iifname eth1 tcp dport 21064 drop')
     assert 'link 1 (10.88.0.2) drops packets to TCP port 21064' in cluster[1].vcsctl('check')[1]
     nft.remove_firewall(lab.hosts[2])
+    nft.add_firewall(lab.hosts[2], 'input', 'iifname eth1 ip protocol icmp drop')
+    assert 'link 1 (10.88.0.2) delivers heartbeats but no ping' in cluster[1].vcsctl('check')[1]
+    nft.remove_firewall(lab.hosts[2])
     cluster[1].vcsctl_must_fail('link add node1=10.89.0.1/24', 'expected NODE=ADDRESS')
 
     start_time = lab.now()
@@ -262,6 +265,21 @@ def test_address_of_a_removed_link_does_not_replace_link_0(lab):
                 lab.sleep(0.3)
             for node in cluster:
                 assert '10.89.' not in node.vcsctl('node list')[1]
+
+
+@pytest.mark.slow
+@pytest.mark.lab(dlm=False)
+def test_concurrent_link_removals_leave_a_working_link(lab):
+    """Link 0 is down, so either link 1 or link 2 may be removed, but not both."""
+    cluster = configuration.start_cluster(lab)
+    lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth1')
+    lab.hosts[1].run('exec vcsctl link add node1=10.89.0.1 node2=10.89.0.2 node3=10.89.0.3')
+    with link_faults.silent(lab, 3, 0):
+        lab.poll(lambda: all(link_states(cluster[n])[3, 0] == 'down' for n in (1, 2)),
+                 what='link 0 to be down')
+        removals = [lab.hosts[n].spawn(f'exec vcsctl link remove {n}', 'remove') for n in (1, 2)]
+        refused = [removal.text() for removal in removals if removal.wait()]
+        assert len(refused) == 1 and 'is the only working link to node3' in refused[0]
 
 
 @pytest.mark.slow

@@ -318,12 +318,14 @@ def test_longest_allowed_failure_timeout_does_not_expire_the_survivors_leases(la
 
 
 @pytest.mark.release
-@pytest.mark.lab(disk_size=DISK_MIB, any_dlm=False)  # FRAME_DELAY needs virtual time
+@one_disk
 def test_lease_starts_when_the_probe_is_sent_not_when_it_completes(lab):
     """A late reply renews the lease only from the time its probe was sent (reserve.rst, R6).
 
     The target stalls for 4 s. Node 3 gets the late replies, but can send no new request.
     """
+    if lab.mode != 'virtual':
+        pytest.skip('FRAME_DELAY needs virtual time')
     cluster = ReserveCluster(lab).start()
     for nodeid in 1, 2:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)

@@ -3,6 +3,7 @@
 
 import pytest
 
+from lab import initramfs
 from stack import configuration, gfs2
 from stack.cluster import Cluster
 
@@ -79,6 +80,16 @@ def test_cluster_survives_a_failure_of_the_witness_or_of_a_storage_node(lab):
     filesystem.write_on_all([2])
     filesystem.verify_synced_writes(2)
     assert not fence_attempts(lab, 2) and not fence_attempts(lab, WITNESS)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(software=[initramfs.project_programs('vcs-guestd')])
+def test_check_does_not_expect_the_witness_to_host_guests(lab):
+    cluster, _ = start_with_witness(lab)
+    lab.hosts[1].spawn('exec vcs-guestd -f lab', 'guestd')
+    configuration.wait_output(lab.hosts[1], 'guest list', 'node3 cannot host guests')
+    report = cluster[1].vcsctl('check', 120)[1]
+    assert 'node2 cannot host guests' in report and 'node3 cannot host guests' not in report
 
 
 def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):

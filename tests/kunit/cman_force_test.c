@@ -96,6 +96,29 @@ static struct sm_world *create_forced_quorum_world(struct kunit *test)
 	return w;
 }
 
+/* Forcing quorum adds the earlier votes to the nodelist, which must still fit into a packet. */
+static void forced_quorum_keeps_nodelist_within_size_limit_test(struct kunit *test)
+{
+	struct sm_world *w = create_reconfig_world(test, 3);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+	struct cman_sm *sm = w->nodes[0].sm;
+
+	w->nodes[1].off = true;
+	w->nodes[2].off = true;
+	run_ticks(w, 2 * WAIT_TICKS);
+	nodes->node[1].votes = 0;
+	nodes->node[2].votes = 0;
+	for (; nodes->nr < CMAN_NODES_MAX; nodes->nr++)
+		nodes->node[nodes->nr] = (struct cman_node){
+			.nodeid = nodes->nr + 1, .notice.version = 1, .state = CMAN_NODE_TOMBSTONE,
+		};
+	nodes->user_data_len = VCS_USER_DATA_MAX;
+	while (set_nodelist(w, 0, nodes, true) == -E2BIG)
+		KUNIT_ASSERT_GT(test, nodes->user_data_len--, 256);
+	KUNIT_ASSERT_TRUE(test, sm->config.nodes.forced);
+	KUNIT_EXPECT_TRUE(test, cman_nodelist_is_within_size_limit(sm, &sm->config.nodes));
+}
+
 /*
  * Node 4 cannot be added until nodes 2 and 3 have stored the forced nodelist (safety.rst, T5).
  * Otherwise, nodes 2 and 3 could use their old nodelist to form a cluster, and would not fence node
@@ -660,6 +683,7 @@ static struct kunit_case cman_force_cases[] = {
 	KUNIT_CASE(forced_change_marks_only_its_removed_nodes_as_off_test),
 	KUNIT_CASE(two_node_stays_quorate_during_forced_removal_test),
 	KUNIT_CASE(quorate_cluster_ignores_forced_nodelist_test),
+	KUNIT_CASE(forced_quorum_keeps_nodelist_within_size_limit_test),
 	KUNIT_CASE(outdated_nodes_block_adding_a_node_test),
 	KUNIT_CASE(node_is_outdated_until_nodelist_is_stored_test),
 	KUNIT_CASE(forced_quorum_is_refused_while_adding_node_test),

@@ -102,12 +102,16 @@ def start_dlmd_process(cluster, *nodeids):
     cluster.parallel(start_on_node, nodeids)
 
 
+def wait_dlmd_reloaded(node, since):
+    # The first of the two messages is from the old daemon.
+    node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since, count=2)
+
+
 def reload_dlmd(node):
     """Reload vcs-dlmd, which hands its state over to a new process of the installed binary."""
     since = node.lab.cursor()
     node.dlmd.kill(signal.SIGHUP)
-    # The first of the two messages is from the old daemon.
-    node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since, count=2)
+    wait_dlmd_reloaded(node, since)
 
 
 def start_slow_reload(node):
