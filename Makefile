@@ -13,7 +13,7 @@
 # make quick          unit tests and models; needs no kernel
 # make check          also KUnit and the main cluster tests
 # make check-slow     the other cluster tests, QEMU, lockdep, packages and style
-# make check-release  everything, with soak tests and planted bugs; takes hours
+# make check-release  everything, with soak tests and mutation tests; takes hours
 #                     SEED= repeats a run, PYTEST= passes arguments such as -x
 # make conformance    test a provider: PROVIDER=NAME; for your own also SOURCE=DIR, OPTIONS=
 # make bench          benchmarks; PARTS=, ROUNDS=, DOCUMENT=1; PARTS=--help lists them

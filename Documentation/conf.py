@@ -24,7 +24,8 @@ autosectionlabel_prefix_document = True
 nitpicky = True
 nitpick_ignore_regex = [('c:(identifier|type)', '.*')]
 
-# Literal blocks hold commands and configuration files, and options must keep their two hyphens.
+# Do not highlight literal blocks, which hold commands and configuration files. Disable smart
+# quotes, which would turn the "--" of an option into a dash.
 highlight_language = 'none'
 smartquotes = False
 

@@ -57,7 +57,7 @@ class Corosync(CorosyncNode):
 
     @staticmethod
     def timeout_ms(detection, nodes):
-        """Return the token timeout. By default, corosync adds 650 ms per node after the second."""
+        """Return the token timeout. By default, corosync adds 650 ms for each node beyond two."""
         return {'test': 1000, 'default': 3000 + 650 * (nodes - 2)}[detection]
 
 
@@ -80,7 +80,7 @@ class Stack(typing.NamedTuple):
 
 
 def wait_for_view(cluster, members, since):
-    """Wait until all members have seen a view of exactly those members, and return that time."""
+    """Wait until each node in members has seen a view equal to members. Return the latest time."""
     def time_seen_by_all():
         times = [next((time for time, view in node.views(since) if view == list(members)), None)
                  for node in cluster.select(members)]
@@ -104,7 +104,7 @@ def copy_disk(source, target):
 
 
 def make_filesystems(cluster, count, journal, image=None):
-    """Restore the filesystems from image. If that file is missing, create them and save them there.
+    """Restore the filesystems from image. If image is missing, run mkfs and then save the image.
 
     All stacks use the same image because mkfs.gfs2 puts each journal head at a random position.
     Recovery must search for the head, and the varying search time would distort the comparison.
@@ -265,7 +265,7 @@ def measure_starvation(cluster, load):
 
 
 def measure_realtime_load(options):
-    """Apply real-time load to a node that is installed as in the tutorial and uses GFS2."""
+    """Apply real-time load to a GFS2 node that was installed by following the tutorial."""
     for number in range(options.rounds or 1):
         with Lab(Needs(mode='qemu', debian=True, memory=768, disk_size=512)) as lab:
             lab.boot()
@@ -444,7 +444,7 @@ PARTS = dict((
                    'One of three nodes fails, with ten GFS2 filesystems (slowest filesystem shown)',
                    make_measure_func(measure_node_failure, BOTH_DLMS, rounds=3, count=10),
                    format_failure_tables, draw_recovery_chart),
-    # VCS only: the corosync stack had not recovered all fifty filesystems after three minutes.
+    # Measure only VCS: the corosync stack did not finish this recovery within three minutes.
     make_benchmark('fifty', 'One of three nodes fails, with fifty GFS2 filesystems (VCS only)',
                    make_measure_func(measure_node_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50),
                    format_failure_tables),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Many nodes, many filesystems and journal sizes, in User-mode Linux."""
+"""Benchmarks in User-mode Linux: many nodes, many filesystems, and different journal sizes."""
 
 import functools
 import itertools

@@ -3,9 +3,9 @@
  * Logging of configuration mismatches between nodes. Each log message includes a remedy.
  *
  * A misconfigured node usually detects the mismatch itself, from the heartbeats that it receives.
- * This node sends no heartbeats to a node outside the nodelist, and sends it a MISMATCH message
- * instead. To prevent traffic amplification, these messages are sent at most once per second, are
- * no larger than the packet that triggered them, and never answer another MISMATCH.
+ * A node that is not in our nodelist gets no heartbeats from this node, so it is sent a MISMATCH
+ * message instead. To prevent traffic amplification, these messages are sent at most once per
+ * second, are no larger than the packet that triggered them, and never answer another MISMATCH.
  *
  * Locking: mismatches.lock protects the list, and is dropped before engine->lock is taken.
  */
@@ -203,7 +203,8 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 
 	/*
 	 * Report CMAN_MISMATCH_REMOVED only if the source address belongs to the node ID in the
-	 * header. A forged ID must not lead an administrator to delete the files of a live node.
+	 * header. Otherwise, a forged ID could mislead an administrator into deleting the files of
+	 * a live node.
 	 */
 	if (type == CMAN_MISMATCH_REMOVED && peer != packet->outer.nodeid)
 		type = CMAN_MISMATCH_KEY;

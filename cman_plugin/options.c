@@ -209,7 +209,7 @@ static int parse_peers(struct cman_parser *p, char *value)
 	return 0;
 }
 
-/* Copy the binary nodelist in @args, which a join may provide instead of peers=. */
+/* Copy the binary nodelist in @args, which a join request may provide instead of peers=. */
 static int copy_peers_from_nodelist(struct cman_parser *p, const struct vcs_join_args *args)
 {
 	const struct vcs_nodelist_entry *node;
@@ -347,7 +347,7 @@ static int check_duplicate_peers(struct cman_parser *p)
 	return 0;
 }
 
-/* With bind=, there is only one socket, so reject links 1 to 3 and other address families. */
+/* With bind=, there is only one socket, so allow only link 0 and that socket's address family. */
 static int check_bind_option(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;

@@ -126,7 +126,7 @@ bool cman_remote_source_is_known_locked(struct cman_engine *engine,
 	       (verified && cman_addr_equal(packet->from, &verified->addr));
 }
 
-/* Record the arrival of an accepted @packet, and probe its source address if it is unverified. */
+/* Record the arrival of an accepted @packet. If its source address is unverified, probe it. */
 void cman_remote_check_source_locked(struct cman_engine *engine,
 				     const struct cman_packet *packet)
 {
@@ -143,9 +143,9 @@ void cman_remote_check_source_locked(struct cman_engine *engine,
 
 /*
  * Check the source address of a packet that has already arrived on another link. A successful probe
- * makes an unknown source address the new address of link 0. An attacker could exploit that to move
- * a working link 0, by resending a packet from another of the sender's addresses. So probe an
- * unknown address only while link 0 is down.
+ * makes an unknown source address the new address of link 0. An attacker could therefore redirect a
+ * working link 0 by replaying a packet with another of the sender's addresses as its source. So
+ * probe an unknown address only while link 0 is down.
  */
 void cman_check_dup_packet_source_locked(struct cman_engine *engine,
 					 const struct cman_packet *packet)
@@ -221,7 +221,7 @@ static enum cman_drop probe_recv(struct cman_engine *engine,
 		return CMAN_DROP_REPLAY;
 	ctl->type = CMAN_CTL_PROBE_REPLY;
 	send_control_reply(engine, packet, packet->from, ctl);
-	/* The probing peer has dropped our last HELLO as unverified, so resend it. */
+	/* The probing peer has dropped our last HELLO as unverified, so resend the HELLO. */
 	if (packet->index != CMAN_NO_INDEX)
 		cman_tx_resend_hello_locked(engine, cman_bit(packet->index));
 	return CMAN_DROP_NONE;
@@ -249,9 +249,9 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 	verified = &remote->verified[i];
 	cman_addr_from_wire(&addr, &ctl->addr);
 	/*
-	 * A probe to the nodelist addresses is sent on all links. A reply from any other address
-	 * does not prove that the nodelist address of link 0 is reachable, so keep sending to the
-	 * previously verified address.
+	 * A probe to the nodelist addresses is sent on all links. Only a reply from the nodelist
+	 * address of link 0 proves that this address is reachable. If the reply came from
+	 * elsewhere, keep sending to the previously verified address.
 	 */
 	if (had_addr && !addr.sa.sa_family && cman_remote_nr_links(remote) > 1 &&
 	    cman_remote_find_link(remote, packet->from))

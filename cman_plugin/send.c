@@ -214,7 +214,8 @@ void cman_tx_flush(struct cman_engine *engine)
 
 /*
  * Allocate a packet and give it the next sequence number. The caller appends the message.
- * @heartbeat: the packet may use the memory reserves and the whole transmit queue, not just half
+ * @heartbeat: the packet may use the memory reserves and the whole transmit queue. Other packets
+ *             are limited to half of the queue.
  */
 static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 					 bool heartbeat)
@@ -256,7 +257,7 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		u64 verified_mask = 0, live_mask = 0;
 
 		/*
-		 * Skip our own node ID. If another host uses the same ID, this node sends it only
+		 * Skip our own node ID. A host that duplicates our node ID is sent nothing but
 		 * probes.
 		 */
 		if (remote->nodeid == engine->config.nodeid)

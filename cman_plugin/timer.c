@@ -40,8 +40,8 @@
 #define TIMER_FAST_NS		NSEC_PER_MSEC
 #define TIMER_FAST_DURATION_NS	(250 * NSEC_PER_MSEC)
 /*
- * Assume that interrupts are threaded once the tasklet has run this many times in a task other than
- * the one that the timer interrupted.
+ * The tasklet normally runs in the context of the task that the timer interrupted. After this many
+ * runs in a different task, assume that interrupts are threaded.
  */
 #define TIMER_DEFERRED_MAX	4
 
@@ -169,7 +169,7 @@ static void update_timer_period_locked(void)
 	u64 period = TIMER_SLOW_NS;
 
 	lockdep_assert_held(&tickers_lock);
-	/* The timer must fire on each tick, so choose a period that divides the ticker's period. */
+	/* Choose a timer period that divides the ticker's period, so that no tick is delayed. */
 	list_for_each_entry(ticker, &tickers, node)
 		period = min_t(u64, period,
 			       div64_u64(ticker->period_ns,

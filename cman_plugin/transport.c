@@ -198,7 +198,7 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 	cman_transport_refill_pool(transport);
 
 	/*
-	 * Open a socket for both address families, because a link of either family may be added
+	 * Open one socket for each address family, because a link of either family may be added
 	 * later. A failure is fatal only for a family that link 0 uses.
 	 */
 	err = open_socket(transport, AF_INET, &transport->sock4);

@@ -79,9 +79,9 @@ static void ctx_update_disks_locked(struct reserve_ctx *ctx)
 
 	ctx->disks_are_agreed = ctx->unfence->disks_are_agreed;
 	/*
-	 * Treat the lease as not yet started, because the new list might lack the disk whose probe
-	 * started it. This is safe only before unfencing completes, while the node cannot have
-	 * joined any group.
+	 * The lease was started by a probe of some disk, and the new list might omit that disk. So
+	 * treat the lease as not yet started. Doing so is safe only before unfencing completes,
+	 * while the node cannot have joined any group.
 	 */
 	if (!ctx->unfenced)
 		ctx->disk_renewed_ms = 0;

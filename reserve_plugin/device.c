@@ -159,9 +159,9 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 	if (!unfence || !vcs_cluster_is_quorate(unfence->cluster))
 		return -ENOLINK;
 	/*
-	 * vcs-pathd read the keys or registered the local key arg->age_ms ago, when this node may
-	 * already have been fenced. To rule that out, require that a majority has confirmed this
-	 * node's membership since then (reserve.rst, R5).
+	 * vcs-pathd read the keys or registered the local key arg->age_ms ago. This node might
+	 * already have been fenced at that time. To rule that out, require that a majority has
+	 * confirmed this node's membership since then (reserve.rst, R5).
 	 */
 	if (vcs_fence_confirm_membership(unfence) + arg->age_ms <= reserve_now_ms())
 		return -EAGAIN;

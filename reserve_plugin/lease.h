@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The lease. A node with a watchdog sets a flag in its reservation key, and thereby promises to
- * stop within RESERVE_OFF_MS after the key is preempted (reserve.rst, R6). The lease is renewed
- * whenever a probe succeeds, that is, a disk confirms the node's key or a majority confirms its
- * membership. The timeline starts at the last successful probe:
+ * reset itself within RESERVE_OFF_MS after the key is preempted (reserve.rst, R6). The lease is
+ * renewed whenever a probe succeeds, that is, a disk confirms the node's key or a majority confirms
+ * its membership. The timeline starts at the last successful probe:
  *
  *	0	the probe is sent; it succeeds, so the node had not been fenced yet
  *	1.5 s	vcs-watchdogd pings the watchdog for the last time

@@ -119,8 +119,8 @@ int reserve_read_keys_reboot_if_fenced_relock(struct reserve_worker *worker)
 	if (err || reserve_keys_contain(worker->keys, disk->ctx->key))
 		return err;
 	/*
-	 * The local key is missing, but this path may lead to another disk if its LUN was remapped.
-	 * Check the other paths before concluding that this node was fenced.
+	 * The local key is missing, but the LUN might have been remapped, so that this path leads
+	 * to a different disk. Check the other paths before concluding that this node was fenced.
 	 */
 	if (reserve_path_is_usable(worker->path))
 		reserve_path_set_state_locked(worker->path, VCS_RESERVE_PATH_PENDING);

@@ -42,7 +42,7 @@ struct reserve_preempt {
 	struct reserve_preempt_disk {
 		u64 key;	/* valid in FOUND and later states */
 		enum reserve_preempt_state state;
-		u32 nr_preempts;	/* PREEMPT AND ABORTs completed, successfully or not */
+		u32 nr_preempts;	/* number of completed preempts, including failed ones */
 		bool aborted;	/* a PREEMPT AND ABORT of @key has succeeded */
 	} disks[VCS_DISKS_MAX];
 };

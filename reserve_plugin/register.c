@@ -69,8 +69,9 @@ int reserve_end_unfence_locked(struct reserve_path *path)
 
 /*
  * Return true if @path was certainly registered before any fence of this node. That is the case if
- * the disk has no unverified REGISTER. It is also the case if, after the key was seen on @path, a
- * probe has succeeded, or the majority has renewed the lease and the view is unchanged.
+ * the disk has no unverified REGISTER. It is also the case if one of two events followed the
+ * discovery of the key on @path: a successful probe, or a lease renewal by the majority in an
+ * unchanged view.
  */
 static bool key_is_verified_locked(const struct reserve_path *path)
 {
@@ -117,7 +118,7 @@ static int register_path_relock(struct reserve_worker *worker)
 		return path_set_unusable(path, "the disk does not respond on this path");
 	if (!ctx->unfence || !path->disk->id)
 		return path_set_unusable(path, "this node is no longer a member");
-	/* If the view changed during READ KEYS, this node may have been fenced since. Retry. */
+	/* If the view changed during READ KEYS, this node might have been fenced, so retry. */
 	if (generation != reserve_view_generation_locked(ctx))
 		return -EAGAIN;
 	/*

@@ -73,7 +73,7 @@ struct reserve_disk {
 	 * register.c.
 	 */
 	u64 register_generation;
-	/* start time of the oldest probe not yet answered on a path that can carry I/O, or 0 */
+	/* start of the oldest pending probe, or 0; cleared by a reply on a path ready for I/O */
 	u64 probe_pending_ms;
 	u64 confirmed_ns;		/* send time of the last successful probe */
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Decides when unfencing of this node is complete. Also reports to the core what delays unfencing,
- * or why fencing is degraded. The texts appear in "vcsctl status" and "vcsctl check".
+ * Decides when unfencing of this node is complete. Also reports to the core what is delaying
+ * unfencing, or why fencing is degraded. "vcsctl status" and "vcsctl check" show these reports.
  */
 #include "lease.h"
 #include "path.h"

@@ -69,7 +69,7 @@ static int nvme_path_register(struct block_device *bdev, u64 old, u64 new)
 
 /*
  * Test the registration with a single command. The round-robin policy spreads commands over all
- * controllers, so a test with several commands would always hit a failed controller.
+ * controllers, so a test with several commands would always fail once any controller had failed.
  */
 static int nvme_path_test_registration(struct block_device *bdev, u64 key,
 				       struct reserve_keys *keys)

@@ -42,7 +42,10 @@ static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 {
 	struct reserve_ctx *ctx = disk->ctx;
 
-	/* A lease counts from the probe's send time, so a slow probe would start a stale lease. */
+	/*
+	 * The lease is measured from the probe's send time. Do not start the lease with a slow
+	 * probe, because the lease would already be stale.
+	 */
 	if (!ctx->disk_renewed_ms && reserve_now_ms() - sent_ms > RESERVE_FRESH_MS)
 		return;
 	if (reserve_disk_is_active(disk))
@@ -63,8 +66,8 @@ static void probe_disk_relock(struct reserve_worker *worker)
 	err = reserve_command_relock(path, test_key, disk->ctx->key, worker->keys);
 	path->probe_failed = err;
 	/*
-	 * Ignore the result if another worker has meanwhile found the key missing. The probe may
-	 * then have succeeded only because the key was registered again.
+	 * Ignore the result if another worker has meanwhile found the key missing. In that case,
+	 * the probe might have succeeded only because the key was registered again.
 	 */
 	if (!reserve_path_is_usable(path))
 		return;
@@ -78,7 +81,7 @@ static void probe_disk_relock(struct reserve_worker *worker)
 	}
 	/*
 	 * On other errors, read the keys to see whether this node was fenced: a disk without a
-	 * reservation may not report a conflict.
+	 * reservation might not report a reservation conflict.
 	 */
 	if (err) {
 		reserve_read_keys_reboot_if_fenced_relock(worker);
@@ -108,8 +111,8 @@ static bool worker_run_next_op_relock(struct reserve_worker *worker)
 	int err;
 
 	/*
-	 * Alternate between probes and registrations or preempts, so that neither starves on a slow
-	 * disk.
+	 * Send one probe and then one registration or preempt, so that neither kind of command is
+	 * starved on a slow disk.
 	 */
 	if (probes && !list_empty(&path->node))
 		probe_disk_relock(worker);

@@ -645,8 +645,9 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	if (err)
 		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
 	/*
-	 * Mark the bridge as resumed before notifying the core. In this order, losing the daemon
-	 * between the two steps suspends the cluster again instead of going unnoticed.
+	 * Mark the bridge as resumed before notifying the core. If the daemon is lost between the
+	 * two steps, the cluster is then suspended again. With the opposite order, the loss would
+	 * go unnoticed.
 	 */
 	mutex_lock(&bridge->lock);
 	ub_clear_suspended(&bridge->state);
@@ -792,7 +793,7 @@ static int ub_cmd_deliver_msg(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      ub_attr_u32(info, VCS_UB_A_FROM), nla_data(data),
 			      nla_len(data));
-	/* Treat an unparsable message (-EPROTO) as delivered, as all nodes ignore the message. */
+	/* Treat an unparsable message (-EPROTO) as delivered, because all nodes ignore it. */
 	if (err && err != -EPROTO)
 		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);

@@ -3,8 +3,9 @@
  * Module and network namespace initialization.
  *
  * The core registers as a pernet device, so that its namespace exit handler runs before the network
- * devices are removed. A provider can then still send its leave message. Every active cluster pins
- * this module. Work items that outlive their cluster are flushed when the workqueues are destroyed.
+ * devices are removed. A provider can therefore still send its leave message during namespace exit.
+ * Every active cluster pins this module. Work items that outlive their cluster are flushed when the
+ * workqueues are destroyed.
  */
 #include <linux/module.h>
 #include <vcs_version.h>

@@ -8,8 +8,8 @@
  * members have sent LS_MSG_READY, the DLM is started. When the DLM has recovered, the listener
  * calls vcs_listener_done().
  *
- * Operations that fail with -ENOMEM are retried, because a failed start() reboots the node if it is
- * already a member of the lockspace.
+ * Operations that fail with -ENOMEM are retried, because an existing member of the lockspace
+ * reboots if its start() fails.
  *
  * Lock order: lockspaces_lock, lockspace.lock, plocks.lock. dlm_manager_stop() is called with
  * lockspaces_lock and lockspace.lock held, and waits for lockspace_on_recovered(), which must
@@ -44,7 +44,7 @@
 /* A GFS2 withdrawal is considered hung after this time. A normal one can take 15 seconds. */
 #define WITHDRAW_TIMEOUT	(60 * HZ)
 
-/* A recovery passes through these states in order. The stop() callback returns to LS_STOPPED. */
+/* A recovery passes through these states in order. stop() resets the state to LS_STOPPED. */
 enum lockspace_state {
 	LS_STOPPED,
 	LS_SENDING,		/* sending the POSIX lock snapshot and LS_MSG_READY */
@@ -145,15 +145,15 @@ void lockspaces_remove_departed_nodes(const struct vcs_listener *listener)
 	const struct vcs_view *view;
 
 	/*
-	 * Get the view under the lock. An older view could lack a node that has just been added,
-	 * and that node would be removed.
+	 * Get the view under the lock. A view obtained earlier could omit a node that has just been
+	 * added to the DLM, and that node would then be removed by mistake.
 	 */
 	mutex_lock(&lockspaces_lock);
 	view = listener ? vcs_view_get(listener) : NULL;
 	/*
 	 * With no lockspace left, the DLM may be shutting down and waiting for a failed node to
-	 * close its connection. dlm_manager_remove_node() would block until that wait ends, so only
-	 * cancel the wait for each departed node.
+	 * close its connection. dlm_manager_remove_node() would block until that wait ends, so do
+	 * not remove the departed nodes. Only stop the DLM from waiting for them.
 	 */
 	if (list_empty(&lockspaces))
 		nodes_cancel_shutdown_waits(view);
@@ -172,9 +172,9 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 }
 
 /*
- * Fail the start() only if this node is still joining the lockspace, because a failed start()
- * reboots an existing member. If members are incompatible, the joining members fail their start(),
- * and that alone aborts the recovery.
+ * Fail the start() only if this node is still joining the lockspace, because an existing member
+ * reboots if its start() fails. If members are incompatible, the failed start() of the joining
+ * members is enough to abort the recovery.
  */
 static void lockspace_fail_if_joining_locked(struct lockspace *ls, int error)
 {
@@ -241,9 +241,9 @@ static void lockspace_save_membership_locked(struct lockspace *ls, const struct 
 }
 
 /*
- * Make the joining members fail their join, because the local DLM cannot use the address of one of
- * them. A joining member does not necessarily detect the problem itself, because the address that
- * it has for this node can differ from the one that this node uses.
+ * Tell all joining members to fail their join, because the local DLM cannot use the address of a
+ * joining member. That member may not detect the problem itself, because it may know this node by a
+ * different address than the local DLM uses.
  */
 static void lockspace_refuse_new_members_locked(struct lockspace *ls)
 {
@@ -414,7 +414,7 @@ static void lockspace_on_ended(struct vcs_listener *listener, int error)
 	lockspace_wake_leave_waiter_locked(ls);
 	if (!ls->join_reported && !ls->leaving)
 		log_failed_join(ls, error);
-	/* mount(8) would report -EINVAL as a bad superblock. */
+	/* Avoid -EINVAL, which mount(8) would report as a bad superblock. */
 	lockspace_report_join_result_locked(ls, error == -EINVAL ? -EPROTO : error);
 	mutex_unlock(&ls->lock);
 }
@@ -431,8 +431,8 @@ static const struct vcs_listener_ops lockspace_listener_ops = {
 
 /*
  * Have this node fenced if a GFS2 withdrawal hangs, because the filesystem would hold its locks
- * forever. A withdrawal cannot make progress during a recovery, so the timeout is ignored then, and
- * lockspace_on_finish() restarts it.
+ * forever. A withdrawal cannot make progress during a recovery, so ignore a timeout that expires
+ * during a recovery; lockspace_on_finish() restarts the timer.
  */
 static void lockspace_withdraw_timeout_work(struct work_struct *work)
 {

@@ -14,7 +14,7 @@ enum ls_message_type {
 	LS_MSG_SNAPSHOT = 1,	/* one or more of the sender's POSIX locks, for new members */
 	LS_MSG_READY,		/* no payload; the sender's DLM has all members' addresses */
 	LS_MSG_REFUSE,		/* no payload; the sender's DLM cannot use a new member's address */
-	/* Between recoveries, with one lock each: */
+	/* Sent between recoveries; each message carries one lock: */
 	LS_MSG_LOCK,
 	LS_MSG_LOCK_WAIT,
 	LS_MSG_UNLOCK,

@@ -46,7 +46,7 @@ class SourceDirective(SphinxDirective):
 
 class KernelDoc(SourceDirective):
     def find_script(self):
-        """Return $KERNEL_DOC, or else the script of the newest installed kernel."""
+        """Return $KERNEL_DOC, or else the kernel-doc script of the newest installed kernel."""
         scripts = sorted(glob.glob(os.environ.get('KERNEL_DOC', KERNEL_DOC)),
                          key=lambda name: [int(number) for number in re.findall(r'\d+', name)])
         if not scripts:
@@ -93,7 +93,7 @@ def escape(text):
 
 
 def format_abi_paragraph(paragraph):
-    """Return reStructuredText for prose, or for two columns that are separated by tabs."""
+    """Convert a paragraph to reStructuredText. Two tab-separated columns become a table."""
     if '\t' not in paragraph:
         return escape(paragraph)
     rows = re.findall(r'^ *([^\t\n]+)\t+(.*(?:\n\t.*)*)', paragraph, re.MULTILINE)

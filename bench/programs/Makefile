@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# The user-space programs of the benchmarks; Kbuild has the modules.
+# Builds the user-space programs of the benchmarks. See Kbuild for the modules.
 
 here := $(dir $(abspath $(lastword $(MAKEFILE_LIST))))
 tools := $(here)../../build/tools

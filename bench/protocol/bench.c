@@ -314,7 +314,7 @@ static void starve_cpus(void)
 	}
 }
 
-/* Takes all links down. They come back up to 1 s apart, as they do after neighbour discovery. */
+/* Takes all links down. Their recovery is spread over 1 s, as with neighbour discovery. */
 static void take_links_down(void)
 {
 	u32 i;

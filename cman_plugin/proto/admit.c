@@ -407,7 +407,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 		admit_detect_competing_coordinator(sm, from, msg);
 	}
 	if (!may_challenge_joiners(sm)) {
-		/* Discard the joiner's response, because this node may not admit joiners now. */
+		/* Discard the joiner's response, because this node must not admit joiners now. */
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
 	}
@@ -424,12 +424,12 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 
 /*
  * Return the members that lack a working link to or from joiner @index. If the joiner were
- * admitted, the node at one end of the broken link would be fenced, and this would repeat after
+ * admitted, the node at one end of the broken link would be fenced, and would be fenced again after
  * every reboot.
  *
- * Return the empty set if the cluster has no quorum, because it then needs the joiner's vote. Also
- * return the empty set while a previous incarnation of the joiner is in the view, because the
- * members' reachability reports refer to that incarnation.
+ * Return the empty set if the cluster has no quorum, because the cluster then needs the joiner's
+ * vote. Also return the empty set while a previous incarnation of the joiner is in the view,
+ * because the members' reachability reports refer to that incarnation.
  */
 static cman_set members_without_link_to_joiner(const struct cman_sm *sm, u32 index)
 {

@@ -16,7 +16,7 @@ static struct cman_submit *agreed_nth_pending_msg(struct cman_sm *sm, u32 n)
 	return &own->submits[(own->first_submit + n) % CMAN_SUBMIT_MAX];
 }
 
-/* Encode pending local messages into a batch in @buf. Return its length, or 0 if it is empty. */
+/* Encode pending local messages into a batch in @buf. Return the batch's length (0 if empty). */
 static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 {
 	size_t len = cman_batch_start(buf);

@@ -91,7 +91,7 @@ static cman_set nodes_unreachable_by_peers(const struct cman_sm *sm, cman_set no
 	return found;
 }
 
-/* True if the initial nodelist has only this node. That may be a configuration error. */
+/* True if the initial nodelist has only this node, which might be a configuration error. */
 static bool initial_nodelist_is_single_node(const struct cman_sm *sm)
 {
 	return sm->all == cman_self_bit(sm) && !sm->config.nodes.version;
@@ -555,8 +555,8 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 		return;
 	found = first_view_candidates(sm);
 	/*
-	 * No cluster may form while a node with another nodelist is seen, so keep the join_wait
-	 * timer reset during that time.
+	 * A cluster must not form while a node with a different nodelist is present, so do not
+	 * start the join_wait timer until that node is gone.
 	 */
 	enough = cman_is_majority(sm, found) && !cman_find_any_unknown_node(sm);
 	update_condition_start_time(&form->majority_ms, enough, sm->now);

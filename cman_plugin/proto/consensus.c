@@ -92,8 +92,8 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
  * Return true if @value may be delivered without waiting for a DECIDE. That is the case if
  * early_delivery is set, @value is a batch, and this node and node @index together are a majority.
  * One of the two nodes is the proposer, which has already accepted the batch, so the batch is
- * decided as soon as the second node accepts it. Early delivery is disabled once an acceptor was
- * fenced or restarted, because only the proposer can then evaluate the quorum.
+ * decided as soon as the second node accepts it. Early delivery is disabled once an acceptor has
+ * been fenced or has restarted, because only the proposer can then evaluate the quorum.
  */
 static bool can_skip_decide_msg_for_node(const struct cman_sm *sm, u32 index, const u8 *value)
 {
@@ -154,8 +154,8 @@ void cman_consensus_tick(struct cman_sm *sm)
 	const struct cman_leader *leader = &sm->paxos.leader;
 	cman_set missing;
 	/*
-	 * Wait one heartbeat before resending an ACCEPT. With early delivery, an acceptor may have
-	 * delivered the value already, and would answer the duplicate with a DECIDE.
+	 * Wait one heartbeat interval before resending an ACCEPT. With early delivery, an acceptor
+	 * may have delivered the value already, and would answer the duplicate with a DECIDE.
 	 */
 	bool in_flight = sm->config.early_delivery && !sm->config.always_send_decide &&
 			 sm->now - sm->consensus.started_ms <
@@ -317,8 +317,8 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 
 /*
  * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore names the last
- * slot decided under the same ballot. Such an ACCEPT replaces the DECIDE, so it must pass the same
- * checks.
+ * slot decided under the same ballot. An ACCEPT that is used in place of the DECIDE must pass the
+ * same checks as a DECIDE.
  */
 bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 				       const struct cman_from *from,
@@ -328,7 +328,7 @@ bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 	    !cman_paxos_accepted_value_is_decided(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
-	/* An ACCEPT can report only a batch as decided, because a new view starts a new ballot. */
+	/* The previous decision must be a batch: after a view, a new ballot would have started. */
 	return sm->paxos.acceptor.value[0] == CMAN_VALUE_BATCH &&
 	       !cman_must_ignore_paxos_msg(sm, from, msg) && !sm->busy &&
 	       !sm->config.single_decision;

@@ -292,7 +292,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 
 	/*
 	 * If the nodelist was forced, assume that the silent nodes outside the nodelist are powered
-	 * off. They then no longer keep a cluster from forming (safety.rst, P9).
+	 * off. Those nodes no longer prevent a cluster from forming (safety.rst, P9).
 	 */
 	if (sm->config.nodes.forced && !cman_rx_is_recent(sm, unknown->unlisted_ms))
 		unknown->nr_members = 0;
@@ -302,12 +302,12 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	cman_for_each(i, cman_indexes_below(sm->config.nodes.nr)) {
 		struct cman_track *other = &sm->detect.peers[i].other;
 
-		/* The peer's last HELLO shows another nodelist; a new HELLO may clear this. */
+		/* Record a mismatch if the peer's last HELLO showed a different nodelist. */
 		if (other->nodelist_digest != sm->options.nodelist_digest)
 			other->mismatch = CMAN_OPT_NODELIST;
 		/*
-		 * A node in the nodelist can be fenced, so it no longer keeps a cluster from
-		 * forming (safety.rst, P8).
+		 * Once an unknown node has been added to the nodelist, it can be fenced, so it no
+		 * longer prevents this node from forming a cluster (safety.rst, P8).
 		 */
 		if (sm->all & cman_bit(i))
 			forget_unknown_node(unknown, cman_nodeid(sm, i));
@@ -336,7 +336,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 				*member = peer->other;
 				memset(&peer->other, 0, sizeof(peer->other));
 			}
-			/* If the new member sent heartbeats while joining, it is connected. */
+			/* A new member that sent heartbeats while joining is connected. */
 			if (member->last_rx_ms)
 				sm->detect.lost &= ~cman_bit(i);
 			peer->suspect = false;
@@ -490,9 +490,9 @@ static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 
 /*
  * Return how long to wait for missing members after a loss of quorum: twice the length of the
- * outage, within limits. A long outage suggests that a network switch rebooted, and its ports come
- * up one at a time. After a short outage, a missing node has more likely failed, and a long wait
- * would only block the cluster.
+ * outage, within limits. A long outage suggests that a network switch rebooted; the ports of a
+ * switch come up one at a time. After a short outage, a missing node has more likely failed, and a
+ * long wait would only block the cluster.
  */
 static u32 grace_period_ms(const struct cman_sm *sm)
 {
@@ -501,7 +501,7 @@ static u32 grace_period_ms(const struct cman_sm *sm)
 	return (u32)min_t(u64, ms, QUORUM_HOLDOFF_MS + sm->config.join_wait_ms);
 }
 
-/* Return the missing members that still have time to return. Omit fenced or restarted ones. */
+/* Return the missing members that are in their grace period and not fenced or restarted. */
 static cman_set members_in_grace_period(const struct cman_sm *sm)
 {
 	cman_set found = 0;
@@ -512,7 +512,7 @@ static cman_set members_in_grace_period(const struct cman_sm *sm)
 	cman_for_each(i, sm->detect.missed & sm->members)
 		if (!cman_rx_is_recent(sm, sm->detect.peers[i].other.last_rx_ms))
 			found |= cman_bit(i);
-	/* An administrator who has forced quorum does not expect the missing nodes back. */
+	/* Nodes that were missing when quorum was forced get no grace period. */
 	return found & ~cman_fenced_or_restarted_members(sm) &
 	       ~cman_nodes_with_outdated_nodelist(&sm->config.nodes);
 }

@@ -17,7 +17,7 @@ struct cman_evidence {
 	cman_set unreachable[CMAN_NODES_MAX];
 };
 
-/* Return the members that more than half of the other reporting members cannot reach. */
+/* Return each member that is unreachable from more than half of the other reporting members. */
 cman_set cman_find_dead_members(const struct cman_evidence *evidence);
 /*
  * Return a small set of members to evict, in addition to @dead, so that all remaining members can

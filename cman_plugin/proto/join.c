@@ -23,9 +23,9 @@ static void join_start(struct cman_sm *sm, u32 index)
 
 /*
  * The nodes that were missing when quorum was forced (outdated nodes) may have formed a second
- * cluster, which fences our cluster's nodes one at a time until none is left. A fenced node must
- * therefore not rejoin after its reboot. Otherwise both clusters would keep running, and both would
- * write to the shared storage (safety.rst, T5).
+ * cluster. That cluster would fence the nodes of our cluster one at a time, until only the second
+ * cluster is left. A fenced node must therefore not rejoin our cluster after its reboot. Otherwise
+ * both clusters would keep running, and both would write to the shared storage (safety.rst, T5).
  */
 cman_set cman_nodes_blocking_join(const struct cman_sm *sm)
 {
@@ -100,7 +100,7 @@ void cman_join_tick(struct cman_sm *sm)
 		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 		return;
 	}
-	/* Abandon a join that started before this node learned that a forced quorum blocks it. */
+	/* Abandon the join if nodes that were missing when quorum was forced now block it. */
 	if (!sm->join.bound && cman_nodes_blocking_join(sm)) {
 		if (sm->role == CMAN_ROLE_JOINING)
 			join_restart_discovery(sm);

@@ -44,8 +44,8 @@ void cman_leave_recv_request(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Handle EVICTED from a quorate node that is in another cluster or has a conflicting view. Leave
- * the cluster only if this node has lacked quorum for two failure detection times.
+ * Handle an EVICTED message whose sender is quorate, and is in another cluster or has a conflicting
+ * view. Leave the cluster only if this node has lacked quorum for two failure detection times.
  */
 static enum cman_drop leave_unless_recently_quorate(struct cman_sm *sm)
 {
@@ -79,8 +79,9 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 		return CMAN_DROP_NONE;
 	}
 	/*
-	 * Drop an EVICTED only if its generation is older than ours. The same generation is valid,
-	 * because the target of a pre-quorum fence is evicted before the view changes.
+	 * Drop an EVICTED message only if its generation is older than ours. Accept a message with
+	 * our own generation, because the target of a pre-quorum fence is evicted before the view
+	 * changes.
 	 */
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;

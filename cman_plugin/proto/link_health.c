@@ -4,9 +4,9 @@
 
 #define DOWN_MASK	0x7	/* a link is down after three consecutive missed rounds */
 /*
- * A link is unstable if it delivered no packet in UNSTABLE_MISSES of the last 64 rounds (heartbeat
- * intervals; see link_health.h). A single missed round is normal, because the copies of one
- * heartbeat can arrive in different rounds.
+ * A link is unstable if it missed (delivered no packet in) at least UNSTABLE_MISSES of the last 64
+ * rounds (heartbeat intervals; see link_health.h). A single missed round is normal, because the
+ * copies of one heartbeat can arrive in different rounds.
  */
 #define UNSTABLE_MISSES	4
 
@@ -22,8 +22,8 @@ static enum vcs_link_state link_next_state(const struct cman_link_health *health
 	if (health->state == VCS_LINK_UNKNOWN && health->missed & 1)
 		return VCS_LINK_UNKNOWN;
 	/*
-	 * A faulty link is up again only after 64 good rounds, so that a flapping link is reported
-	 * as a single fault.
+	 * A faulty link is reported as up only after 64 consecutive rounds without a miss, so that
+	 * a flapping link is reported as a single fault.
 	 */
 	if (link_state_is_faulty(health->state))
 		return health->missed ? VCS_LINK_UNSTABLE : VCS_LINK_UP;

@@ -6,8 +6,9 @@
 #include "liveness.h"
 
 /*
- * Return true if the peer is a member of another cluster. Even a peer in our view can be in another
- * cluster, if it never learned of its admission and formed a cluster together with other nodes.
+ * Return true if the peer is a member of another cluster. This can be true even of a peer in our
+ * view: the peer may never have learned of its admission, and may then have formed a cluster with
+ * other nodes.
  */
 bool cman_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
 {
@@ -86,8 +87,8 @@ u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm)
 	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
 	/*
-	 * If this node has received a removal notice, report the local node ID as unknown. Neither
-	 * this node nor any peer that still has the old nodelist can then form a cluster.
+	 * If this node has received a removal notice, report this node itself as an unknown node.
+	 * Neither this node nor any peer that still has the old nodelist can then form a cluster.
 	 */
 	if (cman_has_removal_notice(sm) && !cman_self_is_removed(sm))
 		return sm->config.nodeid;
@@ -122,8 +123,8 @@ u64 cman_min_learned_slot(const struct cman_sm *sm)
 }
 
 /*
- * Also use what other members report about the progress of node @index, so that a single broken
- * link between this node and node @index does not stall the cluster.
+ * Also use the learned slots that other members report, so that a single broken link between this
+ * node and node @index does not stall the cluster.
  */
 u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 {

@@ -13,7 +13,8 @@ static inline u64 cman_failure_timeout_ms(const struct cman_sm *sm)
 
 /*
  * Return how long to look for an existing cluster. config.formation_wait_ms is based on the failure
- * detection time given at join. Adjust the wait if the nodelist has changed that time.
+ * detection time given at join. Adjust the wait if the nodelist sets a different failure detection
+ * time.
  */
 static inline u64 cman_formation_wait_ms(const struct cman_sm *sm)
 {

@@ -71,8 +71,8 @@ static inline u32 cman_votes_needed(const struct cman_sm *sm)
 }
 
 /*
- * Return the members that were fenced or have restarted. Either this node established that itself
- * as coordinator (recover.c), or it has accepted a proposal that lists those members.
+ * Return the members that were fenced or have restarted. This node learns of such members either as
+ * the coordinator (recover.c), or by accepting a proposal that lists them.
  */
 static inline cman_set cman_fenced_or_restarted_members(const struct cman_sm *sm)
 {

@@ -87,7 +87,7 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 		       "votes: at least one node must have a vote";
 }
 
-/* Return address @i, counting VCS_LINKS_MAX links for each node, or NULL if that link is unused. */
+/* Return the address for @i = node index * VCS_LINKS_MAX + link, or NULL if the link is unused. */
 static const struct cman_endpoint *nth_link_addr(const struct cman_nodelist *nodes, u32 i)
 {
 	const struct cman_node *node = &nodes->node[i / VCS_LINKS_MAX];
@@ -152,7 +152,7 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
-		/* Skip addresses in version 0, where each node may list different ones. */
+		/* Omit the addresses of nodelist version 0, which can differ from host to host. */
 		if (nodes->version)
 			digest = digest_add_addresses(digest, node);
 	}
@@ -464,7 +464,7 @@ bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie
 
 /*
  * Always apply the tie-breaker rule, because the nodes in @set might have enabled it even if this
- * node has not. If the nodelist from before quorum was forced is joint, those nodes might be using
+ * node has not. If a joint nodelist was in use before quorum was forced, those nodes might be using
  * either the old or the new votes, so assume that @set has a majority.
  */
 bool cman_had_majority_before_forced_quorum(const struct cman_nodelist *nodes, cman_set set)

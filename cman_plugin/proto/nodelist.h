@@ -121,7 +121,7 @@ u32 cman_nodelist_min_format(const struct cman_nodelist *nodes);
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
 bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes);
 
-/* Return the index of @nodeid, which may be a tombstone, or CMAN_NO_INDEX. */
+/* Return the index of @nodeid, even if its entry is a tombstone, or CMAN_NO_INDEX if not found. */
 u32 cman_node_index(const struct cman_nodelist *nodes, u32 nodeid);
 bool cman_nodeid_is_deleted(const struct cman_nodelist *nodes, u32 nodeid);
 /* Return all nodes except tombstones. */
@@ -136,14 +136,14 @@ u32 cman_index_of_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set)
 
 cman_set cman_nodes_with_outdated_nodelist(const struct cman_nodelist *nodes);
 /*
- * Return the nodelist version before quorum was forced, or @nodes->version if no node is still
- * marked as having missed the forced quorum (cman_node.outdated).
+ * Return the version that the nodelist had before quorum was forced. If no node has
+ * cman_node.outdated set, return @nodes->version.
  */
 u64 cman_version_before_forced_quorum(const struct cman_nodelist *nodes);
 /*
- * Return true if @set might have a majority when the votes from before quorum was forced are
- * counted. Those votes are recorded only while some node in @nodes has @outdated set, so call only
- * in that case.
+ * Return true if @set might have a majority under the nodelist that applied before quorum was
+ * forced. Call only while some node in @nodes has @outdated set, because the votes of that earlier
+ * nodelist are not kept otherwise.
  */
 bool cman_had_majority_before_forced_quorum(const struct cman_nodelist *nodes, cman_set set);
 u32 cman_sum_votes(const struct cman_nodelist *nodes, cman_set set);

@@ -83,7 +83,7 @@ u64 cman_paxos_become_leader(struct cman_paxos *paxos);
 /* Propose the value that the caller has stored in leader.value. */
 bool cman_paxos_propose(struct cman_paxos *paxos);
 bool cman_paxos_recv_accepted(struct cman_paxos *paxos, u32 index, u64 ballot);
-/* Stop leading and return true if the NACK carried a higher ballot than ours. */
+/* If the NACK carried a higher ballot than ours, stop leading and return true. */
 bool cman_paxos_recv_nack(struct cman_paxos *paxos, u64 ballot);
 /* Ensure that the next local ballot is higher than @ballot. */
 void cman_paxos_observe_ballot(struct cman_paxos *paxos, u64 ballot);

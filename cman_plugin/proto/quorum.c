@@ -17,8 +17,8 @@
  *    ended, every node that did not reply either proved that it is not a member, or had all its
  *    incarnations fenced. The same applies to later incarnations of the ended acceptors.
  *  - The nodes that are present hold a majority of the votes, so no other partition can decide.
- *    They have been present since before the fences were requested, so no other partition can have
- *    readmitted a fenced node.
+ *    These nodes have been present since before the fences were requested, so no other partition
+ *    can have readmitted a fenced node.
  *
  * With two_node there is no third node, and one vote is enough. For the proof, see
  * Documentation/internals/protocol.rst.
@@ -84,7 +84,10 @@ static bool is_live_member(const struct cman_sm *sm, const struct cman_track *tr
 	       cman_uuid_equal(&track->uuid, &sm->state.uuid);
 }
 
-/* Return this node and the members that send HELLOs as members and are not stalled. */
+/*
+ * Return this node, and each member that is not stalled and whose recent HELLO shows that it is
+ * still in this cluster.
+ */
 static cman_set responsive_members(const struct cman_sm *sm)
 {
 	cman_set present = cman_self_bit(sm);

@@ -42,8 +42,8 @@ bool cman_must_ignore_paxos_msg(const struct cman_sm *sm, const struct cman_from
  */
 void cman_update_quorum_state(struct cman_sm *sm);
 /*
- * Invalidate the core's permissions to admit joiners, so that the core is queried again. Call after
- * reporting a quorum change to the core.
+ * Invalidate the permissions to join that the core has granted, so that the core is queried again.
+ * Call after reporting a quorum change to the core.
  */
 void cman_invalidate_join_permissions(struct cman_sm *sm);
 void cman_quorum_extend_timeouts(struct cman_sm *sm, u32 late_ms);

@@ -163,8 +163,8 @@ static void carry_over_outdated_flags(const struct cman_sm *sm, struct cman_node
 }
 
 /*
- * If @next marks any node as missing at a forced quorum, copy the version and votes from before
- * quorum was forced into @next.
+ * Store in @next the nodelist version and the votes that applied before quorum was forced. They are
+ * needed only while @next has outdated nodes (nodes that were missing when quorum was forced).
  */
 static void save_votes_before_forced_quorum(const struct cman_sm *sm, struct cman_nodelist *next)
 {
@@ -206,9 +206,9 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	    coordinator == CMAN_NO_INDEX)
 		return -EBUSY;
 	/*
-	 * Refuse to add a node until the nodes that were missing when quorum was forced have caught
-	 * up. They could form their own cluster, and would not fence a node that their old nodelist
-	 * lacks (safety.rst, T5).
+	 * Refuse to add a node until the nodes that were missing when quorum was forced have stored
+	 * the current nodelist. Those nodes could form their own cluster, and would not fence a
+	 * node that their old nodelist lacks (safety.rst, T5).
 	 */
 	if (cman_nodes_with_outdated_nodelist(next) && added_nodes(sm, next))
 		return -EHOSTDOWN;
@@ -222,7 +222,7 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	return 0;
 }
 
-/* True if this node has had time to discover its live peers since it started or was paused. */
+/* True if this node has had time to discover its live peers since its start or last pause. */
 static bool discovery_time_has_elapsed(const struct cman_sm *sm)
 {
 	u64 since_ms = sm->role == CMAN_ROLE_MEMBER ? sm->quorate.last_ms :
@@ -241,8 +241,8 @@ static cman_set nodes_required_to_be_running(const struct cman_sm *sm,
 	u32 i;
 
 	/*
-	 * If @next removes nodes, the administrator has confirmed only the removed nodes as powered
-	 * off, so return all other nodes.
+	 * If @next removes nodes, all remaining nodes must be running, because the administrator
+	 * has confirmed only the removed nodes as powered off.
 	 */
 	cman_for_each(i, sm->all & ~eligible)
 		if (sm->config.nodes.node[i].state == CMAN_NODE_ACTIVE)
@@ -257,7 +257,8 @@ static cman_set nodes_required_to_be_running(const struct cman_sm *sm,
 /*
  * Prepare @next as a forced nodelist, which either removes nodes or takes their votes away. The
  * administrator asserts that those nodes are powered off. Fail if any of the remaining nodes is
- * down, or has a later decision or nodelist than this node, because a decision could then be lost.
+ * down, or knows a more recent Paxos decision or nodelist than this node does, because a decision
+ * could then be lost.
  */
 static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_nodelist *next)
 {
@@ -294,9 +295,9 @@ static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_node
 	if (!cman_nodelist_is_within_size_limit(sm, next))
 		return -E2BIG;
 	/*
-	 * As in reconfig_start(), refuse to add a node while any node is marked as missing at a
-	 * forced quorum. Also refuse to complete an interrupted change that adds a node, because
-	 * the missing nodes might not have stored that change (safety.rst, T5).
+	 * As in reconfig_start(), refuse to add a node while any node is outdated (was missing when
+	 * quorum was forced). Also refuse to complete an interrupted change that adds a node,
+	 * because the outdated nodes might not have stored that change (safety.rst, T5).
 	 */
 	if (cman_nodes_with_outdated_nodelist(next) &&
 	    (cman_nodes_eligible_to_join(next) & ~sm->eligible))
@@ -416,10 +417,10 @@ static bool nodelist_is_adding_node(const struct cman_nodelist *nodes)
 }
 
 /*
- * Return true if the forced nodelist @next derives from a nodelist that lacks one of our changes.
- * Comparing versions is not enough, because two different joint nodelists can have the same
- * version. Quorum is never forced while a node is being added, so @next cannot derive from our
- * nodelist if ours is a joint nodelist that adds a node.
+ * Return true if the forced nodelist @next derives from a nodelist that lacks a change that our
+ * nodelist contains. Comparing versions is not enough, because two different joint nodelists can
+ * have the same version. Quorum is never forced while a node is being added, so @next cannot derive
+ * from our nodelist if ours is a joint nodelist that adds a node.
  */
 static bool forced_nodelist_has_older_base(const struct cman_sm *sm,
 					   const struct cman_nodelist *next)
@@ -433,9 +434,10 @@ static bool forced_nodelist_has_older_base(const struct cman_sm *sm,
 }
 
 /*
- * A member also treats a joint nodelist from a non-member as a change request. The sender may have
- * stored that nodelist just before a power failure, and the cluster may then have formed without
- * the sender. A stored version is never rolled back, so the cluster completes the change.
+ * A member treats a joint nodelist as a change request even if the sender is not a member. The
+ * sender may have stored that nodelist just before a power failure, and the cluster may then have
+ * formed without the sender. A stored version is never rolled back, so the cluster completes the
+ * change.
  */
 enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg,
 					   const struct cman_nodelist **adopt)
@@ -461,9 +463,9 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		return CMAN_DROP_STATE;
 	}
 	/*
-	 * Reject a forced nodelist that lacks one of our changes. The missing change might have
-	 * moved a node to another fence device, or added a node that would now never be fenced
-	 * (safety.rst, T5).
+	 * Reject a forced nodelist that lacks a change that our nodelist contains. The missing
+	 * change might have moved a node to another fence device, or added a node that would now
+	 * never be fenced (safety.rst, T5).
 	 */
 	if (forced_nodelist_has_older_base(sm, next)) {
 		cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
@@ -502,8 +504,8 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm)
 {
 	/*
-	 * Quorum depends on the unreachable members, so check only their nodelists. If all members
-	 * are reachable, check the nodelists of all peers.
+	 * Regaining quorum needs the votes of the unreachable members, so check only their
+	 * nodelists. If all members are reachable, check the nodelists of all peers.
 	 */
 	cman_set silent = sm->members & sm->detect.unreachable;
 	u32 i;

@@ -78,9 +78,9 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
 	if (!cman_has_enough_votes(sm, recover->base))
 		forget_fences_of_all_incarnations(sm);
 	/*
-	 * A fence of all incarnations stays valid only while the nodes that were present when it
-	 * was requested hold a majority. So add no nodes to recover.base once such a fence is
-	 * pending or complete.
+	 * A fence of all incarnations of a node stays valid only while a majority of the votes is
+	 * held by nodes that have been present since the fence request. So add no nodes to
+	 * recover.base once such a fence is pending or complete.
 	 */
 	if (!fence_all_incarnations_was_requested(sm))
 		recover->base = present;
@@ -91,8 +91,8 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
 /*
  * Add the @silent acceptors that were fenced or have restarted to recover.ended. Return the nodes
  * that need a new join challenge: all nodes if an acceptor was added, otherwise none. The added
- * acceptor may have admitted other nodes, so every non-member must prove again that it was not
- * admitted, or be fenced again.
+ * acceptor may have admitted other nodes to a view that this node has not seen. Every non-member
+ * must therefore prove again that it is not in such a view, or else must be fenced again.
  */
 static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 {
@@ -112,7 +112,7 @@ static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 		return 0;
 	recover->ended |= newly_ended;
 	recover->ended_ms = sm->now;
-	/* Restart a proposal in progress, because its list of ended acceptors is outdated. */
+	/* Restart any proposal in progress, because it carries the old value of recover.ended. */
 	if (sm->paxos.leader.proposing)
 		cman_paxos_step_down(&sm->paxos);
 	forget_fences_of_all_incarnations(sm);
@@ -224,8 +224,8 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 		return;
 	}
 	/*
-	 * An unreachable member may have admitted any of the absent nodes, so fence all absent
-	 * nodes after a delay.
+	 * After a delay, fence all absent nodes, because an unreachable member might have admitted
+	 * any of them to the cluster.
 	 */
 	if (silent && !sm->config.two_node &&
 	    sm->now - sm->recover.ended_ms >= 2 * cman_failure_timeout_ms(sm))
@@ -243,7 +243,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 	    (sm->config.two_node && !silent) ||
 	    cman_is_majority(sm, sm->members & ~silent)) {
 		/*
-		 * This node is not the coordinator, or there is no lost majority to recover from.
+		 * This node is not the coordinator, or the majority has not been lost.
 		 * Discard the state of any earlier recovery.
 		 */
 		if (recover->lost_since_ms && !sm->config.two_node)
@@ -284,8 +284,9 @@ cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool s
 		if (!fence->covers_all)
 			continue;
 		/*
-		 * Send all joiners a new challenge. Their responses show whether they answered
-		 * another coordinator, which could have admitted them, during the fence.
+		 * Send all joiners a new challenge. Each response shows whether the joiner answered
+		 * another coordinator during the fence. That coordinator could have admitted the
+		 * joiner.
 		 */
 		rechallenge = sm->all;
 		sm->recover.fenced_all |= cman_bit(i);
@@ -316,7 +317,7 @@ void cman_recover_extend_timeouts(struct cman_sm *sm, u32 late_ms)
 /*
  * A member that still sends messages is no longer considered fenced. The administrator may have
  * confirmed the fence by mistake, or a storage-fenced node may be about to register its reservation
- * key again. However, keep the flag if the member is already excluded from voting
+ * key again. However, keep the member in recover.fenced if it is already excluded from voting
  * (cman_fenced_or_restarted_members()).
  */
 void cman_recover_clear_fenced_flag(struct cman_sm *sm, u32 index)

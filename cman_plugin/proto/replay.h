@@ -6,9 +6,9 @@
  *  - a packet is accepted only if the sending incarnation has replied to a recent probe, and has
  *    sent the packet after that reply;
  *  - each packet is accepted once;
- *  - a time-sensitive packet is accepted only if it is the newest and was not delayed. A JOIN is
- *    compared with other JOINs, and the remaining types with each other. A probe reply supersedes
- *    all earlier time-sensitive packets.
+ *  - a time-sensitive packet is accepted only if it is the newest and was not delayed. JOINs are
+ *    ordered separately from all other time-sensitive types. A probe reply supersedes all earlier
+ *    time-sensitive packets.
  *
  * The caller keeps one zero-initialized struct cman_replay per node, provides the locking, and
  * passes in only authenticated packets.
@@ -79,8 +79,8 @@ u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
 			   const struct cman_outer *outer, u64 now_ms);
 
 /*
- * Return true if two hosts are using this node ID. That is the case if two incarnations are alive,
- * and both have been sending concurrently for more than @dead_ms.
+ * Return true if two hosts are using the node ID that @replay tracks. That is the case if two
+ * incarnations are alive, and both have been sending concurrently for more than @dead_ms.
  */
 bool cman_replay_is_duplicate_nodeid(const struct cman_replay *replay, u64 now_ms, u32 dead_ms);
 

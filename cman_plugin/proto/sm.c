@@ -128,8 +128,8 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	/*
 	 * Determine whether this incarnation was running when quorum was forced. Adopting the
 	 * forced nodelist is no proof, because a rebooted node adopts it too. So also require that
-	 * this node saw one of the peers that were present then, before that peer had the forced
-	 * nodelist.
+	 * this node saw some peer before that peer adopted the forced nodelist. The peer must be
+	 * one that was present when quorum was forced.
 	 */
 	if (nodes->forced)
 		sm->join.survivor = !nodes->node[sm->self].outdated &&
@@ -245,7 +245,7 @@ static enum cman_drop sm_recv_from_unknown_node(struct cman_sm *sm, u32 nodeid,
 /*
  * Handle a message from a node that was deleted from the nodelist. A sender that cannot adopt our
  * nodelist might run its own cluster, and deleted nodes are never fenced. So record such a sender
- * as an unknown node, which keeps this node from forming a cluster (safety.rst, P9).
+ * as an unknown node. An unknown node prevents a cluster from forming (safety.rst, P9).
  */
 static enum cman_drop sm_recv_from_deleted_node(struct cman_sm *sm, const struct cman_from *from,
 						const struct cman_msg *msg)

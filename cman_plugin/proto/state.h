@@ -105,7 +105,7 @@ struct cman_joiner {
 	bool answered;		/* the joiner has responded to a challenge from this node */
 	bool fresh;		/* the joiner has responded to the latest challenge (@nonce) */
 	u32 nr_responses;	/* response count that the joiner reported in its last JOIN */
-	bool bound;		/* the joiner last answered this coordinator, not another one */
+	bool bound;		/* the joiner's latest response went to this coordinator */
 	u32 lost;		/* times the joiner switched coordinators; scales the backoff */
 	u64 wait_ms;		/* earliest time for the next challenge */
 
@@ -124,7 +124,7 @@ struct cman_joiner {
 
 struct cman_admit {
 	struct cman_joiner joiners[CMAN_NODES_MAX];
-	/* the sender of the current JOIN if another coordinator may have admitted it, else empty */
+	/* the sender of the current JOIN if another coordinator may have admitted that node */
 	cman_set unbound;
 };
 
@@ -204,7 +204,7 @@ struct cman_joining {
 	u64 discovery_start_ms;
 	u64 cluster_rx_ms;	/* time of the last HELLO from a member of any cluster */
 	u64 since_ms;		/* when the current join attempt started */
-	bool no_reply;		/* our JOINs went unanswered, so we may form a new cluster */
+	bool no_reply;		/* our JOINs went unanswered, which allows forming a new cluster */
 	cman_set met;		/* peers seen with our nodelist version or an older one */
 	bool survivor;		/* this incarnation was running when quorum was forced */
 	u64 bound;		/* nonce of the last challenge that this node responded to, or 0 */

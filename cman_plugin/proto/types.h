@@ -48,7 +48,8 @@
  *           transport that reports failures itself with CMAN_EV_LOST.
  * @single_decision: make at most one decision per event, so that each can be checkpointed
  * @discard_on_view_change: a new view discards undelivered messages; the caller resubmits them
- * @early_delivery: an acceptor delivers without a DECIDE if it and the proposer are a majority
+ * @early_delivery: an acceptor delivers a batch without waiting for a DECIDE if the acceptor and
+ *                  the proposer together are a majority
  * @always_send_decide: send each decision even to acceptors that can deliver early, in the next
  *                      ACCEPT or in a DECIDE. Intended for lossy transports.
  * @large_batches: allow batches of three times the normal size while no member lags. Intended for
@@ -81,7 +82,7 @@ struct cman_config {
 
 static inline u32 cman_config_failure_timeout_ms(const struct cman_config *config)
 {
-	/* Clamp the stored timeout, which may have been set for a shorter heartbeat interval. */
+	/* The nodelist's timeout may be too short for this heartbeat interval; apply a minimum. */
 	if (config->nodes.failure_timeout_ms)
 		return max_t(u32, config->nodes.failure_timeout_ms,
 			     CMAN_DEAD_THRESHOLD_MIN * config->heartbeat_ms);
@@ -209,10 +210,10 @@ enum cman_form_wait {
 	CMAN_FORM_PARTITIONED,	/* all nodes are present, but some cannot reach each other */
 	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
 	CMAN_FORM_NO_REPLY,	/* a cluster exists but does not reply */
-	CMAN_FORM_UNKNOWN_NODE,	/* a node has another nodelist (safety.rst, P9) */
+	CMAN_FORM_UNKNOWN_NODE,	/* a node has a different nodelist (safety.rst, P9) */
 	CMAN_FORM_TIE,		/* interrupted changes left conflicting joint nodelists */
 	CMAN_FORM_REMOVED,	/* this node was removed from the nodelist (safety.rst, T3) */
-	CMAN_FORM_OUTDATED,	/* missing nodes may run a second cluster (safety.rst, T5) */
+	CMAN_FORM_OUTDATED,	/* a second cluster might be running (safety.rst, T5) */
 };
 
 struct cman_wait_status {
@@ -242,7 +243,7 @@ enum cman_log_code {
 	CMAN_LOG_RECOVERED,		/* a: slot, b: ballot of the value accepted earlier */
 	CMAN_LOG_PROPOSE_VIEW,		/* a: generation, b: removed nodes */
 	CMAN_LOG_DEAD,			/* nodeid: dead node, a: members that cannot reach it */
-	CMAN_LOG_GRACE_PERIOD,		/* a: seconds, b: members that may return */
+	CMAN_LOG_GRACE_PERIOD,		/* a: seconds to wait, b: the missing members */
 	CMAN_LOG_EVICT,			/* nodeid: evicted node, a: nodes we cannot reach */
 	CMAN_LOG_QUORUM_LOST,		/* a: the unreachable members */
 	CMAN_LOG_PREQUORUM_FENCE,	/* nodeid: node to fence, a: its incarnation */

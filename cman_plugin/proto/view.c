@@ -16,10 +16,10 @@ static u32 departure_reason(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the joiners that have sent a JOIN since the core permitted them to join. The permission
- * may have followed a fence of the joiner's node, and the later JOIN shows that the fence did not
- * power the joiner off. If a delayed JOIN gets a powered-off node admitted, that node is removed
- * like any failed member.
+ * Return the joiners that have sent a JOIN since the core permitted them to join. The joiner's node
+ * may have been fenced just before the core gave its permission. A later JOIN shows that the fence
+ * did not power the joiner off. If a powered-off node is admitted because its JOIN was delayed,
+ * that node is removed like any failed member.
  */
 static cman_set admitted_joiners(const struct cman_sm *sm)
 {
@@ -69,8 +69,8 @@ static cman_set members_replaced_by_restart(const struct cman_sm *sm)
 
 /*
  * Return the failed members that have restarted and whose old incarnation may soon turn out to need
- * no fence. Removing such a member now would get a running node fenced, so the removal is delayed
- * by one failure detection time.
+ * no fence. Removing such a member now would cause a running node to be fenced, so the removal is
+ * delayed by one failure detection time.
  */
 static cman_set members_with_removal_delayed(const struct cman_sm *sm)
 {
@@ -216,8 +216,9 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
 }
 
 /*
- * Return the members to remove in the next view. If a majority is reachable but the @failed members
- * may not be removed yet, keep @failed in the view, so that joins and leaves can still proceed.
+ * Return the members to remove in the next view. If a majority is reachable but removing the
+ * @failed members is not allowed yet, keep @failed in the view, so that joins and leaves can still
+ * proceed.
  */
 static cman_set choose_members_to_remove(const struct cman_sm *sm, cman_set failed, cman_set join)
 {

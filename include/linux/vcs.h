@@ -177,9 +177,9 @@ struct vcs_change {
  *         If @error is -ECONNABORTED, this node is out of the cluster and the other members recover
  *         without it: write nothing more, and discard cached state. After a withdrawal, the other
  *         members have recovered this listener's state; @error is then 0, or the error that was
- *         passed to vcs_listener_done(). Otherwise, the core rejected the listener, which has never
- *         started. The cluster log then has the reason, and @error is suitable for returning to
- *         user space.
+ *         passed to vcs_listener_done(). In all other cases, the core has rejected the listener
+ *         before its first start(). The cluster log then has the reason, and @error is suitable for
+ *         returning to user space.
  *
  * An observer has only @cluster_changed and @ended. Its @ended is called with -ECONNABORTED
  * whenever this node leaves the cluster.
@@ -214,9 +214,9 @@ struct vcs_listener_ops {
  *                    is sufficient; must match on all members. By default, power fencing is
  *                    required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
- *              writeback from their caches. With this flag, the listener is rejected if the join
- *              used on_eviction=stop, was requested by a process that may not reboot the host, or
- *              came from a module parameter.
+ *              writeback from their caches. With this flag, the listener is rejected if the cluster
+ *              was joined with on_eviction=stop, by a process without permission to reboot the
+ *              host, or through a module parameter.
  * @owner: the module that contains @ops
  * @ops: callbacks
  * @state: private to the core; must be NULL before the first registration
@@ -268,7 +268,8 @@ int __must_check vcs_register_listener(struct vcs_listener *listener);
  * members see a clean leave. If there is state to recover, call vcs_listener_withdraw() first.
  *
  * This function does not wait for other nodes. When it returns, no further callback begins, and
- * @listener may be freed. A running callback is waited for, unless that callback is the caller.
+ * @listener may be freed. This function waits for a running callback, unless that callback is the
+ * caller.
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes, and do not call
  * from another listener's callback. While this function runs, only the listener's own callbacks may
@@ -318,10 +319,10 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * Messages from one member with the same @id are delivered in the order they were sent.
  *
  * With VCS_NO_RECOVERY, the message is delivered outside of a recovery, and between the same two
- * recoveries on all members. The message can be lost only if the sender departs. It can then be
- * lost even though the sender has already received it. With a recovery ID, the message is delivered
- * during recovery @id, after start() and before finish(); if that recovery is aborted, the message
- * may reach only some members.
+ * recoveries on all members. The message can be lost only if the sender departs. In that case, the
+ * other members might miss the message even though the sender has already received its own copy.
+ * With a recovery ID, the message is delivered during recovery @id, after start() and before
+ * finish(); if that recovery is aborted, the message may reach only some members.
  *
  * No message from a member is delivered after the start() that reports that member's departure.
  *
@@ -340,11 +341,11 @@ int __must_check vcs_listener_send(struct vcs_listener *listener, struct vcs_rec
 				   const void *data, size_t len);
 
 /**
- * vcs_listener_withdraw() - leave the group, with state for the other members to recover
+ * vcs_listener_withdraw() - leave the group and let the other members recover this listener's state
  * @listener: a registered listener, not an observer
  *
- * For a consumer that cannot continue, or must unregister with work unfinished. The other members
- * recover as if this node had failed, but the node is not fenced and stays in the cluster.
+ * Call this if the consumer cannot continue, or must unregister with work unfinished. The other
+ * members recover as if this node had failed, but the node is not fenced and stays in the cluster.
  *
  * No further stop(), start(), finish() or message() begins. ended() is called once the other
  * members have recovered this listener's state. If the group has no other members, the next

@@ -93,7 +93,8 @@ enum vcs_unfence_end {
  * @cancel: Required. Abort the attempt. After returning, the method must not hold or access the
  *          request.
  * @ready: Optional; the default is true. Return whether a fence attempt from this node could
- *         succeed now. A node with no ready method leaves fencing to the other nodes.
+ *         succeed now. If none of a node's fence methods is ready, that node leaves fencing to the
+ *         other nodes.
  * @unfence: Optional. Called when this node has become a quorate member. Start the setup that lets
  *           the other nodes fence this node, and return immediately. The node joins no group until
  *           the method reports success with vcs_unfence_report(). The cluster pins the method until
@@ -153,9 +154,9 @@ void vcs_unregister_fence_method(struct vcs_fence_method *method);
 /**
  * vcs_fence_done() - report the result of a fence attempt
  * @request: a request that was passed to begin() and has not been cancelled
- * @result: VCS_FENCE_SUCCESS if the target is powered off; VCS_FENCE_STORAGE if it has lost access
- *          to its storage, which is sufficient for groups that share nothing else. Any other value
- *          is a failure.
+ * @result: VCS_FENCE_SUCCESS if the target is powered off; VCS_FENCE_STORAGE if the target has lost
+ *          access to its storage, which is sufficient for groups whose members share only storage.
+ *          Any other value is a failure.
  * @text: human-readable output of the fence agent, or NULL
  *
  * The core ignores a second result, and a result that arrives after the timeout. The method must
@@ -203,7 +204,7 @@ u64 vcs_fence_confirm_membership(struct vcs_unfence *unfence);
  *
  * Call this twice a second. While a disk is unresponsive and the cluster is quorate, each call
  * sends an agreed message, whose delivery renews the lease. This node is fenced if the disk stays
- * unresponsive for 30 seconds while another member can reach all its disks, provided that the
+ * unresponsive for 30 seconds while all disks respond to another member, provided that the
  * cluster is quorate without this node.
  *
  * Context: Process context. May sleep.

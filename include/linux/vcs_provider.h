@@ -125,9 +125,9 @@ enum vcs_leave_how {
  *        contains the local node, or failure with vcs_join_failed(). Return 0, -EINVAL (bad option;
  *        describe it with vcs_join_failed() first), -ENOMEM, -EADDRINUSE or a socket error; a
  *        positive value is treated as -EPROTO. Upcalls are allowed before this op returns, but not
- *        after it has returned an error. If this op returns an error, the cluster ends. If a view
- *        was already published and stateful listeners are registered, this node is also evicted. No
- *        core lock is held.
+ *        after it has returned an error. If this op returns an error, the core tears down the
+ *        cluster on this node. If a view was already published and stateful listeners are
+ *        registered, this node is also evicted. No core lock is held.
  * @leave: Required. Wait for running upcalls to return, and free what @join allocated; no upcall
  *         may follow. Must return within two seconds. If a clean leave is not acknowledged by then,
  *         call vcs_report_unacked_leave(). Called exactly once per successful @join, with no core
@@ -135,16 +135,17 @@ enum vcs_leave_how {
  *         WQ_MEM_RECLAIM.
  * @submit: Required with VCS_FEATURE_AGREED_MSGS. Copy @data and deliver it in the agreed order to
  *          every member, including the local node, with vcs_deliver_msg(). Accept any @len up
- *          to VCS_MSG_MAX; -EMSGSIZE evicts this node. Return 0, -EAGAIN (queue full; see
- *          vcs_submit_ready()) or -ENOTCONN; the core retries after both errors. May sleep.
- *          Never called concurrently for one cluster. No core lock is held.
+ *          to VCS_MSG_MAX; if this op returns -EMSGSIZE, the core evicts this node. Return 0,
+ *          -EAGAIN (queue full; see vcs_submit_ready()) or -ENOTCONN; the core retries after both
+ *          errors. May sleep. Never called concurrently for one cluster. No core lock is held.
  * @fenced: Required with VCS_FEATURE_PREQUORUM_FENCE. Reports the result of a vcs_provider_fence()
  *          call, exactly once, unless @leave is called first.
  * @confirm_off: Optional. The administrator confirms that @nodeid is powered off and will stay off
- *               until the cluster has formed. The cluster may then form without the node, and list
- *               it as departed with VCS_LEAVE_POWERED_OFF. Discard the confirmation if the node
- *               appears. Return 0, -EINVAL (@nodeid is the local node), -ENOENT (unknown node) or
- *               -EADDRINUSE (the node is reachable). Called only between @join and the first view.
+ *               until the cluster has formed. The cluster may then form without the node, and the
+ *               first view lists the node as departed with VCS_LEAVE_POWERED_OFF. Discard the
+ *               confirmation if the node appears. Return 0, -EINVAL (@nodeid is the local node),
+ *               -ENOENT (unknown node) or -EADDRINUSE (the node is reachable). Called only between
+ *               @join and the first view.
  * @show: Optional. Print "key: value" lines for the debugfs file vcs/CLUSTER@NAMESPACE. Called
  *        after a successful @join and before @leave, possibly concurrently, with no core lock held.
  *        May sleep, but only briefly, because @leave has to wait for this op.
@@ -383,9 +384,10 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
  * the node in &vcs_view_update.fenced.
  *
  * A successful fence does not apply to an incarnation that starts after this call. To admit a new
- * incarnation, send that incarnation a challenge (a fresh nonce) after the fence has succeeded. If
- * an incarnation that was not seen before replies, it is running after the fence, and all earlier
- * incarnations of its node have ended. The provider may then set VCS_MEMBER_PREV_FENCED.
+ * incarnation, send that incarnation a challenge (a fresh nonce) after the fence has succeeded. A
+ * reply from a previously unseen incarnation proves that this incarnation was running after the
+ * fence, and that all earlier incarnations of its node have ended. The provider may then set
+ * VCS_MEMBER_PREV_FENCED.
  *
  * Context: Process context. May sleep. In the fenced op, call this only after dropping the locks
  * that the op takes.
@@ -414,9 +416,9 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  *
  * Context: Process context. May sleep.
  * Return: 0 if the node may join, -ESHUTDOWN if this node is leaving, or -EAGAIN to delay the join
- * and retry. -EAGAIN is returned if the local node has not yet received the fence list. With
- * @prev_fenced, -EAGAIN is also returned if an agent may be fencing the joining node right now.
- * Without @prev_fenced, -EAGAIN is also returned if the joining node has a pending fence or is
+ * and retry. -EAGAIN is returned if the local node has not yet received the list of pending fences.
+ * With @prev_fenced, -EAGAIN is also returned if an agent may be fencing the joining node right
+ * now. Without @prev_fenced, -EAGAIN is also returned if the joining node has a pending fence or is
  * still a member.
  */
 int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);

@@ -99,7 +99,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 
 /*
  * Become the owner of the cluster. If a previous daemon has left the cluster suspended, resume the
- * cluster with the view that it had. In a one-node cluster, that view cannot be outdated.
+ * cluster with its last view. In a one-node cluster, that view cannot be outdated.
  */
 static void claim_and_resume_cluster(struct vcs_bridge *bridge)
 {

@@ -250,7 +250,7 @@ static int minigfs_run_phase_io(struct minigfs *fs, enum minigfs_phase phase,
 	return minigfs_run_workload(fs, delay_ms);
 }
 
-/* Do the I/O for @phase and report the result to the core. Returns true to run again. */
+/* Do the I/O for @phase and report the result to the core. Returns true if more work remains. */
 static bool minigfs_run_phase(struct minigfs *fs, enum minigfs_phase phase,
 			      bool closing, unsigned int *delay_ms)
 {

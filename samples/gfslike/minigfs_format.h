@@ -16,7 +16,7 @@
  *
  * mkfs assigns journal i and range i to one node, their home node. The permitted writers are:
  *
- *	journal i	the incarnation that has mounted it; the recoverer if that one departs;
+ *	journal i	the incarnation that mounted it; the recoverer if that incarnation departs;
  *			while it is clean or recovered, the next incarnation of the home node
  *	records of i	the incarnation that has mounted journal i
  *	range i		its owner; the recoverer if the owner departs; the home node if free

@@ -5,8 +5,8 @@
  * takes over.
  *
  * If this program is killed, the address stays configured. To keep two nodes from holding the
- * address, the node then leaves the cluster and is fenced, unless a new instance joins the group
- * within 10 s; use a service manager to restart the program.
+ * address, the node then leaves the cluster and is fenced, unless a new instance of the program
+ * joins the group within 10 s. Use a service manager to restart the program.
  */
 #include <err.h>
 #include <errno.h>

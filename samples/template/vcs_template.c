@@ -140,7 +140,7 @@ module_init(template_init);
 
 static void __exit template_exit(void)
 {
-	/* No cluster can exist here, because each cluster holds a reference on this module. */
+	/* No cluster uses the provider any more: each cluster holds a reference on this module. */
 	vcs_unregister_provider(&template_provider);
 }
 module_exit(template_exit);

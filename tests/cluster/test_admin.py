@@ -259,7 +259,7 @@ def test_invalid_packets_are_dropped_and_counted_by_reason(lab):
     port, count = 5440, 200
     cluster = Cluster(lab)
     cluster.form()
-    # Send the packets to the coordinator, because they include a join request.
+    # Send the packets to the coordinator, because one of the packets is a join request.
     node = cluster[1]
 
     def read_packet_counters():
@@ -383,7 +383,7 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
 @pytest.mark.lab(hosts=2, mode='qemu')
 @pytest.mark.slow
 def test_suspend_and_hibernation_restore_are_refused_only_while_mounted(lab):
-    # With pm_test, a suspend that is not refused resumes by itself.
+    # With pm_test, the host resumes by itself if the suspend is not refused.
     suspend = ('echo 1 >/sys/module/suspend/parameters/pm_test_delay; '
                'echo freezer >/sys/power/pm_test; echo freeze >/sys/power/state')
     # Opening /dev/snapshot for writing is the first step of restoring a hibernation image.

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.lab(providers=['cman'])
 
 OPTIONS = 'heartbeat=100,dead_threshold=20,fence=manual'
 
-# Maps a command that breaks the files of node 3 to the error from "vcsctl cluster up".
+# Maps each command that breaks node 3's files to the expected error of "vcsctl cluster up".
 REJECTED_SETTINGS = {
     add_setting_command('colour = red'): 'lab.conf:5: join failed: "colour=red"',
     add_setting_command('fence_timeout = x'): "lab.conf:5: OPTIONS: 'fence_timeout=x'",
@@ -35,7 +35,7 @@ FILE_ERRORS = {
 
 def test_cluster_up_joins_with_valid_files_and_reports_invalid_ones(lab):
     def must_fail(command, message):
-        """Run a command on node 3 that must fail, and then restore the node's files."""
+        """Verify that a command fails on node 3, and then restore the node's files."""
         status, output = third.try_run(command)
         assert status and message in output, command
         configuration.install(third, files)

@@ -228,7 +228,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     cluster.finish(1, 2)
 
 
-# Faults without a consumer. These checks share one cluster, since corosync is slow to start.
+# Faults with no consumer running. These checks share one cluster, since corosync is slow to start.
 
 
 def check_leave_and_rejoin(lab, cluster):
@@ -307,7 +307,7 @@ def check_removed_node_is_evicted(lab, cluster):
 
 
 def check_quick_corosync_restart(lab, cluster):
-    """Kill and at once restart corosync. The node must stay a member, or be evicted and rejoin."""
+    """Kill corosync and restart it at once. The node must stay a member, or rejoin if evicted."""
     wait_quorate(cluster)
     node = cluster[2]
 
@@ -387,7 +387,7 @@ def test_node_without_corosync_or_daemon_is_fenced(lab):
 
 @pytest.mark.lab(hosts=2)
 def test_two_node_cluster_fences_the_node_whose_corosync_died(lab):
-    """corosync is killed on node 1, which would win the fence race after a partition."""
+    """corosync is killed on node 1, the node that would normally win a fence race."""
     cluster = Cluster(lab, two_node=True).start()
     since = lab.cursor()
     cluster[1].corosync.kill()
@@ -399,7 +399,7 @@ def test_two_node_cluster_fences_the_node_whose_corosync_died(lab):
 
 @pytest.mark.lab(hosts=2)
 def test_witness_does_not_fence_the_only_other_node(lab):
-    """The witness, node 1, would win the fence race, and must refuse to fence.
+    """Node 1 is a witness and must refuse to fence, although it would win the fence race.
 
     vcs-fenced must detect the two-node cluster although it cannot read corosync's two_node setting.
     """

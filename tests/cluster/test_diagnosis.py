@@ -22,8 +22,8 @@ agent = /usr/sbin/fence_lab
 [node 2]
 level = san board
 '''
-# This agent sends signals to "vcsctl fence test". The command must survive the signals, or it would
-# leave a node powered off.
+# This agent sends signals to "vcsctl fence test". The command must survive the signals, or the
+# command would leave a node powered off.
 SIGNALLING_AGENT = '''\
 #!/bin/sh
 input=$(cat)
@@ -174,7 +174,7 @@ def test_vcsctl_check_and_fence_test_report_each_injected_fault(lab):
 @pytest.mark.lab(hosts=2, **gfs2.NEEDS | {'software': [
     *gfs2.NEEDS['software'], initramfs.project_programs('vcs-guestd')]})
 def test_fence_test_drains_a_node_that_runs_guestd(lab):
-    """A running vcs-guestd keeps its node from leaving, so the fence test must drain the node."""
+    """A node cannot leave while vcs-guestd runs on it, so the fence test must drain the node."""
     first, second = lab.hosts.values()
     cluster = Cluster(lab)
     files = configuration.create(lab) | {FENCE_CONF: fence_conf(1, 2)}

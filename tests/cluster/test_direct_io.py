@@ -110,7 +110,7 @@ def test_unpatched_mount_fails_if_direct_io_began_while_dlmd_was_stalled(lab):
 
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_unpatched_mount_fails_if_direct_io_begins_during_lockspace_join(lab):
-    """Node 2 joins "direct-io" between node 3's check of that group and node 3's DLM start."""
+    """Node 2 joins "direct-io" after node 3 checks that group but before node 3's DLM starts."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()

@@ -73,7 +73,7 @@ class Round:
                 for direct in self.rng.sample((False, True), 2)]
 
     def phases(self, nodeid):
-        """Return a node's fio steps for each of PHASES. A victim has none after "load"."""
+        """Return a node's fio steps for each of PHASES. For a victim, "load" is the last phase."""
         # The node that first locks a file becomes the master of its lock.
         create = [[self.job('write', self.files[index::len(self.victims)], self.created)]
                   for index, victim in enumerate(self.victims) if victim == nodeid]
@@ -109,7 +109,7 @@ class Round:
             self.filesystem.cluster.wait_fenced(victim, since)
 
     def play(self, processes):
-        """Run all phases. processes maps node IDs to Fio objects; victims are deleted from it."""
+        """Run all phases, and remove the victims from `processes` ({node ID: Fio object})."""
         print(self.lab.events.add(0, 'lab', f'generation {self.created}: victims {self.victims}'))
         for phase in self.PHASES:
             self.lab.note(f'phase: {phase}')
@@ -126,8 +126,8 @@ class Round:
 def fio_phases_until_node_fails(nodeid, rounds):
     """Yield the fio steps of a node for each phase, until the round in which the node fails.
 
-    If the node never fails, the last step expects a generation that was never written, to prove
-    that fio detects wrong data.
+    If the node never fails, the last step verifies the files against a data generation that was
+    never written. That step must fail, which proves that fio detects wrong data.
     """
     for this_round in rounds:
         yield from this_round.phases(nodeid)
@@ -165,7 +165,8 @@ def run_rounds(lab, victims_by_round):
         this_round.play(processes)
         starting = this_round.victims
 
-    # The last phase expects wrong data, to show that fio would have reported a stale read.
+    # The last phase verifies against data that was never written. Its failure shows that fio would
+    # have reported a stale read.
     for process in processes.values():
         process.release()
         with pytest.raises(CheckFailed, match='bad pattern block offset'):

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 CALLBACK_TIMEOUT = 10
 PORT_MATCHES = f'tcp sport {DLM_PORT}', f'tcp dport {DLM_PORT}'
 
-# Simulate a guest with a network namespace that the host routes for. MASQUERADE adds NAT.
+# A network namespace simulates a guest, and the host routes its traffic. MASQUERADE adds NAT.
 ADD_GUEST = '''
 set -e
 ip netns add guest
@@ -159,7 +159,7 @@ def test_users_guests_and_non_members_cannot_reach_the_dlm_port(lab):
 @pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE, providers=['cman'])
 def test_stalled_user_connection_to_the_dlm_port_causes_no_eviction(lab):
-    """A user connects to the DLM port of node 3, and the SYN is never answered."""
+    """An unprivileged user connects to node 3's DLM port, and the SYN is never answered."""
     filesystem, host = gfs2.Gfs2(Cluster(lab)).start(), lab.hosts[1]
     nft.add_firewall(host, 'output', 'meta skuid 65534 drop')
     since = lab.cursor()

@@ -12,7 +12,8 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
 LOSS = 0.25
 REPORT_SECONDS = 5
-# The default callback_timeout, and the longest allowed stall: that timeout plus fence and recovery.
+# CALLBACK_TIMEOUT is the default of callback_timeout. STALL_SECONDS is the longest allowed stall,
+# which adds time for the fence and the recovery.
 CALLBACK_TIMEOUT, STALL_SECONDS = 30, 35
 
 
@@ -50,7 +51,7 @@ def check_packet_loss_causes_eviction(filesystem, victim, mounted, expected=None
 
 
 def test_node_with_a_lossy_link_is_reported_and_evicted(lab):
-    """Node 1 has the lossy link. With the lowest ID, node 1 would normally evict the others."""
+    """Node 1 has the lossy link and is evicted, although the lowest node ID normally survives."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     check_packet_loss_causes_eviction(filesystem, 1, [1, 2, 3])
 
@@ -83,7 +84,7 @@ def test_member_without_a_mount_helps_identify_the_node_with_packet_loss(lab):
 @pytest.mark.release
 @pytest.mark.lab(hosts=2)
 def test_packet_loss_in_a_two_node_cluster_evicts_the_higher_node_id(lab):
-    """Node 1's link is lossy. Two nodes cannot tell whose link is faulty, so node 2 is evicted."""
+    """Node 1's link is lossy, but node 2 is evicted: two nodes cannot tell whose link is faulty."""
     check_packet_loss_causes_eviction(gfs2.Gfs2(Cluster(lab, two_node=True)).start(), 1, [1, 2],
                                       expected=2)
 

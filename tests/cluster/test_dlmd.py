@@ -11,7 +11,7 @@ from stack.cluster import Cluster
 pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 UNIT = 'vcs-dlmd@lab'
-# In seconds. Longer than twice TimeoutStopSec, the time after which systemd would abandon a stop.
+# In seconds. systemd would abandon a stop after twice TimeoutStopSec, and this delay is longer.
 UNMOUNT_DELAY = 9
 
 
@@ -53,7 +53,8 @@ def test_reload_does_not_disturb_writes_mounts_or_recovery(lab):
 def test_node_reboots_if_the_daemon_is_killed(lab):
     """The node must reboot, because its lock state was lost with the killed vcs-dlmd."""
     cluster, host = Cluster(lab), lab.hosts[3]
-    # Fill /run, to show that vcs-dlmd stores nothing there. Only with cman: corosync needs /run.
+    # Fill /run, to show that vcs-dlmd stores nothing there. Skip this with corosync, which needs
+    # /run.
     if lab.provider.PROVIDER == 'cman':
         host.run('mount -t tmpfs -o size=64k tmpfs /run && ! dd if=/dev/zero of=/run/full')
     filesystem = gfs2.Gfs2(cluster).start()
@@ -102,10 +103,10 @@ def test_node_reboots_if_the_daemon_stalls(lab):
 
 
 @pytest.mark.slow
-# The unit does not depend on the provider.
+# The systemd unit does not depend on the provider, so test only cman.
 @pytest.mark.lab(hosts=2, providers=['cman'], software=[systemd.add_systemd])
 def test_systemd_restarts_the_daemon_while_mounted(lab):
-    """A restart hands the state over to the installed binary. A stop waits for the unmount."""
+    """Restarting the unit hands over to the installed binary. Stopping it waits for the unmount."""
     cluster, host = Cluster(lab), lab.hosts[1]
 
     def unit_state():

@@ -131,7 +131,7 @@ def test_forced_quorum_forms_a_cluster_after_a_power_failure(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=6, persistent=True)
 def test_fenced_node_does_not_rejoin_a_cluster_with_forced_quorum(lab):
-    """Nodes 1 to 3 reboot, are partitioned from nodes 4 to 6, and fence them one at a time.
+    """Nodes 1 to 3 reboot, are partitioned from nodes 4 to 6, and fence those nodes in turn.
 
     If each fenced node rejoined before the next fence, both clusters would end up quorate.
     """

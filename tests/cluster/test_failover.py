@@ -161,7 +161,7 @@ def test_each_journal_is_replayed_once_after_a_total_power_failure(lab):
 @pytest.mark.lab(providers=['cman'])
 @pytest.mark.slow
 def test_accepted_fence_request_survives_a_coordinator_failure(lab):
-    """The coordinator fails between the Paxos ACCEPT and DECIDE of a request to fence it."""
+    """A request to fence the coordinator is accepted, but the coordinator fails before DECIDE."""
     for host in lab.hosts.values():
         host.use_patched_modules('tests/cluster/patches/fault-injection.patch')
     cluster = Cluster(lab).start()

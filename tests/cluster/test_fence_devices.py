@@ -126,7 +126,8 @@ def test_device_that_later_reports_off_stays_distrusted_after_its_node_rejoins(l
     lab.network.heal()
     lab.boot(SPARE)
     cluster.rejoin(3)
-    # The spare host is on again, but the device stays distrusted: its plug is still wrong.
+    # The spare host is on again, but the device stays distrusted: node 3 still has the wrong plug
+    # in fence.conf.
     lab.sleep(5)
     for nodeid in 1, 2:
         status, output = lab.hosts[nodeid].try_run('exec vcs-fenced -t')
@@ -170,7 +171,7 @@ def test_successful_fence_test_makes_every_host_trust_the_device_again(lab):
                              for node in (first, second)), what='the announcements to end')
     assert not lab.events.find(DISTRUSTED, source='fenced', since=since)
 
-    # After the successful fence test, another wrong "off" must cause distrust again.
+    # After the successful fence test, another false "off" must make the device distrusted again.
     make_device_report_off_once()
 
 
@@ -238,7 +239,7 @@ def is_in_distrust_group(host):
 
 
 def start_with_wrong_plug_and_power_off_spare(lab):
-    """Start with the spare host's plug for node 3, then power off the spare host.
+    """Start a cluster that gives node 3 the spare host's plug, then power off the spare host.
 
     Nodes 1 and 2 have seen the device report "on", and will not query the device again for a
     minute.
@@ -253,12 +254,12 @@ def start_with_wrong_plug_and_power_off_spare(lab):
 @pytest.mark.lab(hosts=4, portable=False)
 @pytest.mark.parametrize('observer', [2, pytest.param(1, marks=pytest.mark.slow)])
 def test_device_distrusted_by_one_host_is_refused_by_all_hosts(lab, observer):
-    """Only the node `observer` sees the wrong "off". Node 1 tries to fence first, then node 2."""
+    """Only the node `observer` gets the false "off" status. Node 1 tries to fence before node 2."""
     cluster = start_with_wrong_plug_and_power_off_spare(lab)
     since = lab.cursor()
     stop_fence_daemon(cluster[observer])
-    # vcs-fenced repeats the status query after a wrong "off". The daemon must distrust the device
-    # even if that second query fails.
+    # vcs-fenced repeats the status query after a false "off" status. The daemon must distrust the
+    # device even if that second query fails.
     lab.hosts[observer].put('/tmp/agent', AGENT_THAT_FAILS_AFTER_MONITOR, 0o755)
     lab.hosts[observer].run('cp /usr/sbin/fence_lab /tmp && '
                             'mount --bind /tmp/agent /usr/sbin/fence_lab')

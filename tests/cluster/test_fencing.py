@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""No recovery begins before the fence has succeeded, whatever happens to the fence."""
+"""Recovery never begins before a fence has succeeded, even if fence attempts fail or hang."""
 
 import pytest
 
@@ -159,7 +159,7 @@ def test_fence_is_taken_over_when_the_fencing_node_fails(lab):
 
 
 def test_fence_daemon_uses_its_current_configuration(lab):
-    """Node 1's fence.conf gets a syntax error. Node 2 must fence, using a newly set agent."""
+    """Node 1's fence.conf is made invalid. Node 2 must fence, with its newly configured agent."""
     cluster = Cluster(lab).start()
     conf = lab.hosts[1].read(FENCE_CONF) + '\n'
     assert AGENT in conf
@@ -198,7 +198,8 @@ def test_hung_agent_does_not_fence_a_node_that_rejoined_after_fence_confirm(lab)
     cluster.wait_replay(3, since)
     cluster.rejoin(3)
 
-    # Let the agents continue. An agent that was not killed would now power off node 3.
+    # Let the agents continue. Any agent that the confirmation failed to kill would now power off
+    # node 3.
     for node in cluster.select([1, 2]):
         node.host.put('/run/continue', '')
         lab.poll(lambda node=node: not running_fence_agent_pids(node), what='the agents to exit')
@@ -217,7 +218,7 @@ def test_lost_majority_requires_fencing_a_node_that_left_earlier(lab):
     cluster.wait_commits(1, 2)
 
     # Node 1 reboots, so only one of the two members remains. The new incarnation of node 1 cannot
-    # prove that the old one has ended, so node 1 is fenced and has to boot once more.
+    # prove that the old incarnation has stopped, so node 1 is fenced and has to boot once more.
     since = lab.cursor()
     lab.power.set_mode('failing', target=3)
     lab.hosts[1].kill()
@@ -273,7 +274,10 @@ def test_node_is_fenced_only_once_when_it_returns_without_quorum(lab, nodeid):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
 def test_node_is_fenced_despite_an_earlier_confirmation(lab):
-    """Node 2 is confirmed off, but rejoins the majority. A clone of node 2 joins the minority."""
+    """Node 2 is confirmed as off in the minority partition, but then rejoins the majority.
+
+    A clone of node 2 joins the minority.
+    """
     cluster = Cluster(lab, [1, 2, 3], wait_for_all=False)
     cluster.mkfs()
     cluster.form()
@@ -331,7 +335,7 @@ def test_lost_majority_requires_fencing_every_incarnation(lab):
     cluster.wait_fenced(stalled, second)
     lab.power.set_mode('failing', target=stalled)
 
-    # All old incarnations have ended. Nodes 4 and 5 are now fenced a second time, to end any new
+    # All old incarnations have stopped. Nodes 4 and 5 are now fenced a second time, to stop any new
     # incarnations that the old members may have admitted.
     cluster.wait_fenced(isolated, second)
     assert lab.hosts[isolated].state == 'off'
@@ -356,7 +360,7 @@ def test_lost_majority_requires_fencing_every_incarnation(lab):
 
 
 def test_checker_detects_a_write_after_a_false_fence_report(lab):
-    """A write of node 3 is delayed in the storage network until after its recovery."""
+    """A write of node 3 is delayed in the storage network until node 3 has been recovered."""
     cluster = Cluster(lab).start()
     lab.power.set_mode('lying', target=3)
     lab.disk.hold(3)

@@ -65,7 +65,7 @@ def wait_for_replaying_node(lab, since):
                                                   marks=pytest.mark.slow)])
 @pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_freeze_between_node_failure_and_recovery_causes_no_eviction(lab, mounted):
-    """GFS2 would deadlock if the freezing node replayed the journal."""
+    """GFS2 would deadlock if the node that runs fsfreeze also replayed the journal."""
     filesystem = start_and_mount_gfs2(lab, *mounted)
     filesystem.start_shared_writers(*mounted)
     fail_node_3(filesystem, mounted[:-1])
@@ -357,8 +357,8 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
 def test_dlmd_that_cannot_replay_stops_waiting_once_gfs2_resumed_on_a_peer(lab, peer_can_replay):
     """Another node fails while one vcs-dlmd still waits for GFS2 to finish the first recovery.
 
-    That daemon runs on the replaying node. The other daemons already know that GFS2 has resumed,
-    because a message woke them before the stop() callback.
+    The waiting daemon runs on the node that replayed the first journal. The other daemons already
+    know that GFS2 has resumed, because a message woke them before the stop() callback.
     """
     cluster = Cluster(lab, votes={1: 2, 2: 2, 4: 2})
     filesystem = gfs2.Gfs2(cluster).start(journals=4)

@@ -178,7 +178,7 @@ def test_mount_that_waits_for_the_disk_check_fails_after_an_eviction(lab):
 
 
 def test_second_filesystem_is_replayed_once_the_failed_nodes_dlm_address_is_removed(lab):
-    """vcs-dlmd can open neither disk. The second filesystem recovers once the first is replayed."""
+    """vcs-dlmd cannot open either disk. Replaying the first filesystem unblocks the second."""
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
     other.mount(1, 2, 3)
@@ -195,7 +195,7 @@ def test_second_filesystem_is_replayed_once_the_failed_nodes_dlm_address_is_remo
 
 
 def unmount_during_replay(filesystem, other):
-    """Start an unmount on node 2 while GFS2 is replaying, so that GFS2 could forget the journal.
+    """Start an unmount on node 2 during a replay. The unmount might make GFS2 forget the journal.
 
     Returns the job of the unmount.
     """
@@ -225,7 +225,7 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
     """Node 2 resets its DLM sequence numbers after the timeout, so its peers must reset theirs."""
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
-    # The filesystem stays blocked for minutes, which a debug kernel reports on every node.
+    # The filesystem stays blocked for minutes, so a debug kernel reports hung tasks on every node.
     for host in lab.hosts.values():
         host.allow('blocked for more than')
     unmount = unmount_during_replay(filesystem, other)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""GFS2 recovers from node failures at awkward moments, and loses no synced write."""
+"""GFS2 recovers from node failures during mounts and recoveries, and loses no synced write."""
 
 import signal
 
@@ -33,7 +33,8 @@ def test_recovery_waits_for_the_fence_and_reports_why(lab):
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_per_node_writers(3)
 
-    # As long as the fence fails, no node may start recovery or write to a file that node 3 locked.
+    # As long as the fence fails, no node may start recovery, and no node may write to a file that
+    # node 3 has locked.
     since = lab.cursor()
     lab.power.set_mode('failing', target=3)
     lab.hosts[3].kill()
@@ -114,7 +115,7 @@ def test_node_failure_during_dlm_recovery_evicts_no_other_node(lab):
 
 @pytest.mark.slow
 def test_mount_completes_when_another_node_fails(lab):
-    """Node 1 fails while node 3 mounts: first with GFS2 mounted on node 2, then without."""
+    """Node 1 fails twice while node 3 mounts. Node 2 has GFS2 mounted only the first time."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     for others in [2], []:
@@ -148,7 +149,7 @@ def test_read_only_survivor_reports_that_it_cannot_replay(lab):
     for nodeid in 1, 2:
         cluster.wait_fenced(nodeid, since)
     reader = lab.hosts[3].start(f'exec cat {gfs2.MOUNT_POINT}/of2/last')
-    # Only vcs-dlmd can list locks.
+    # "vcsctl lock list" works only with vcs-dlmd, not with vcs_dlm.
     for command in ['status'] if lab.needs.kernel_dlm else ['status', 'lock list']:
         gfs2.wait_reported(cluster[3], command, 'journals', timeout=30)
         assert cluster[3].vcsctl(command)[0] == 0
@@ -168,13 +169,13 @@ def test_read_only_survivor_reports_that_it_cannot_replay(lab):
 @pytest.mark.slow
 @pytest.mark.lab(any_manager=False)
 def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
-    """vcs-dlmd must restart the DLM, not wait for a replay that is blocked on a DLM lock.
+    """If a replay is blocked on a DLM lock, vcs-dlmd must restart the DLM instead of waiting.
 
     The daemon recognizes a blocked replay from the kernel stacks in /proc.
     """
     cluster = Cluster(lab, votes={1: 3}, agent_timeout=2)
     filesystem = gfs2.Gfs2(cluster).start(3)
-    # Read-only mounts leave the journal of node 3 dirty.
+    # Mount read-only on nodes 1 and 2, so that node 3's journal stays dirty after node 3 fails.
     for nodeid in 1, 2:
         filesystem.start_mount(nodeid, 'ro').result(120)
     filesystem.create_file_only_in_journal(3)
@@ -200,7 +201,7 @@ def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
 # Only vcs-dlmd: with vcs_dlm, GFS2 gets slot -1 and rejects it; see test_kernel_dlm.py.
 @pytest.mark.lab(any_manager=False)
 def test_no_replay_for_a_node_that_never_had_a_journal(lab):
-    """GFS2 must not be asked to recover slot 0. Checking this needs kprobes, and thus QEMU."""
+    """GFS2 must not be asked to recover slot 0. The check uses kprobes, so it needs QEMU."""
     cluster = Cluster(lab, wait_for_all=False, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     traced = [1, 2] if lab.mode == 'qemu' else []
@@ -276,7 +277,7 @@ def test_survivors_recover_a_journal_that_was_added_after_they_mounted(lab):
     filesystem.mount(3)
     filesystem.write_on_all()
 
-    # The other nodes must also replay the added journal when node 3 withdraws.
+    # The other nodes must replay the added journal after a withdrawal of node 3, too.
     lab.hosts[3].run(f'rm -r {gfs2.MOUNT_POINT}/of3')
     filesystem.create_file_only_in_journal(3)
     lab.hosts[3].allow('I/O error')
@@ -293,7 +294,7 @@ def test_survivors_recover_a_journal_that_was_added_after_they_mounted(lab):
 
 
 @pytest.mark.slow
-# "vcsctl cluster up" supports only this provider.
+# "vcsctl cluster up" supports only cman.
 @pytest.mark.lab(hosts=4, providers=['cman'])
 def test_last_nodes_still_write_when_a_whole_site_shuts_down(lab):
     """Nodes that have unmounted stay members, so that the nodes with a mount keep quorum."""

@@ -168,7 +168,7 @@ def test_withdrawal_during_another_nodes_mount_loses_no_write(lab):
 
 @pytest.mark.slow
 def test_journal_of_a_withdrawn_node_is_replayed(lab):
-    """Since Linux 6.18, GFS2 replays that journal only if the DLM is told to recover the node."""
+    """Since Linux 6.18, GFS2 replays the journal only if the DLM is told to recover the node."""
     if gfs2.crashes_after_withdrawal(lab.hosts[2]):
         pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
     filesystem = gfs2.Gfs2(Cluster(lab), options=gfs2.NO_STATFS_SYNC).start(1, 2)

@@ -136,13 +136,14 @@ class Round:
         self.lab.network.heal()
 
     def blocked_connection(self):
-        """Block a DLM connection until one end is fenced, or both ends write despite the block."""
+        """Block a DLM connection until either node is fenced or both write despite the block."""
         self.block_connection()
         names = {nodeid: f'{self.seed}.shared{nodeid}' for nodeid in (self.victim, self.other)}
         for nodeid, name in names.items():
             self.filesystem.start_writer(nodeid, name, 'shared', pause_ms=200)
         # The DLM may not use the connection for a while, and the fence follows 30 s after the first
-        # use. Only writes after 60 s therefore show that neither node needs the connection.
+        # use. Therefore, only writes that succeed after 60 s prove that neither node needs the
+        # connection.
         settled = self.lab.now() + 60
 
         def both_nodes_are_writing():
@@ -208,7 +209,8 @@ def test_soak_random_faults_lose_no_synced_write(lab, seed):
 
 FIO = ('fio --name=check --bs=4k --size=1m --rw=write --verify=crc32c --fsync=32 '
        f'--filename={MOUNT_POINT}/fio')
-# The command for one pass of each program. flock and sqlite3 print a number that must be unique.
+# The command for one pass of each program. The flock and sqlite3 commands each print a counter, and
+# no value may appear twice.
 PROGRAMS = {
     'fio': f'{FIO}$NODEID',
     'dbench': f'dbench -t 2 -c /usr/share/dbench/client.txt -D {MOUNT_POINT}/$NODEID 1',

@@ -207,7 +207,7 @@ def test_slow_client_receives_no_message_from_an_aborted_recovery(lab):
     wait_until_listener_blocked(cluster[1], 'stop:3')
     members[2].job.kill(signal.SIGSTOP)
     members[3].command('stopped')
-    # In each recovery, node 1 sends the number of messages so far.
+    # In each recovery, node 1 sends the group's message count.
     members[3].wait_for('^count ', since)
     members[3].command('leave')
     members[1].wait_for('^start .* members 1,2 .* left 3,4', since)
@@ -232,7 +232,7 @@ def start_blocked_recovery(cluster, manual):
 
 
 def test_member_that_blocks_a_recovery_is_fenced(lab):
-    """The blocking member is first cut off by a partition; in a second round, it times out."""
+    """The member that blocks the recovery is partitioned in round 1, and times out in round 2."""
     cluster = Cluster(lab, options='callback_timeout=6,timeout_policy=fence').start()
     members, _ = start_blocked_recovery(cluster, manual=3)
     wait_until_listener_blocked(cluster[1], 'stop:3')
@@ -277,7 +277,7 @@ def test_failed_node_in_no_group_is_not_fenced(lab):
 
 
 def test_recovery_restarts_only_after_a_failed_member_is_fenced(lab):
-    """The member fails before it acknowledges stop(), after it has done so, and during start()."""
+    """Three cases: a member fails before or after it acknowledges stop(), or during start()."""
     def kill_node_3(survivor, since):
         lab.hosts[3].kill()
         fence = cluster.wait_fenced(3, since)
@@ -322,7 +322,7 @@ def start_service_on_nodes_in_order(lab, nodeids, command, source):
 
 @with_address
 def test_exclusive_service_moves_after_release_or_fence(lab):
-    """The services are a command of "vcsctl run" and a floating IP address."""
+    """Tests two services: a command under "vcsctl run", and a floating IP address."""
     cluster = Cluster(lab)
     cluster.form()
     jobs = start_service_on_nodes_in_order(lab, lab.nodeids, 'exec vcsctl run --group job lab -- '
@@ -411,7 +411,7 @@ def test_storage_fence_allows_recovery_but_not_ip_failover(lab):
 
 
 def wait_for_template_consumer_message(cluster, message, since):
-    """Wait until samples/template/consumer_template.c logs this on all nodes."""
+    """Wait until samples/template/consumer_template.c logs the message on all nodes."""
     for node in cluster:
         node.wait_kernel(f'consumer_template: {message}', since)
 
@@ -457,8 +457,8 @@ def test_kernel_consumer_waits_for_the_join_and_is_notified_of_quorum_changes(la
     wait_for_template_consumer_message(cluster, 'the cluster is quorate', since)
     assert not lab.events.find('consumer_template: stopped', source='kernel', since=running)
 
-    # Without quorum, a forced leave causes no fence. The consumers must register again when a new
-    # cluster forms.
+    # The cluster has no quorum, so these forced leaves cause no fence. The consumers must register
+    # again when a new cluster forms.
     lose_quorum()
     since = lab.cursor()
     for node in cluster:

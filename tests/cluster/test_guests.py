@@ -53,7 +53,7 @@ def wait_failover(hosts, name, failed):
 def run_vcsctl_check_for_guests(hosts, nodeid):
     """Return the lines of "vcsctl check" about guests.
 
-    The other checks fail, because the nodes joined without a configuration file.
+    All other checks fail, because the nodes joined without a configuration file.
     """
     hosts.lab.hosts[nodeid].put('/etc/vcs/lab.conf',
                                 f'[node {nodeid}]\naddress = 10.77.0.{nodeid}\n')
@@ -66,7 +66,7 @@ def set_cache_none(hosts, nodeid, name):
 
 
 def guest_restarts_on_its_preferred_host(lab, hosts):
-    """Migrate the guest, which changes how QEMU writes to its disk, and then kill its host."""
+    """Migrate the guest, and kill its new host. The migration changes how QEMU writes the disk."""
     hosts.add(1, 'web', options='--prefer 2')
     hosts.migrate('web', 1, 3)
     hosts.wait_count('web', [3], count=4)
@@ -172,7 +172,7 @@ def failover_keeps_a_snapshot_overlay(lab, hosts):
 
 
 def unrecorded_snapshot_blocks_the_restart(lab, hosts):
-    """Take a snapshot in another directory, and kill the host before vcs-guestd notices."""
+    """Take a snapshot in another directory, and kill the host before vcs-guestd records it."""
     hosts.add(3, 'late')
     hosts.filesystems.expect_failure(3)
     hosts.stop_guestd(3, signal='INT')
@@ -198,8 +198,8 @@ def unrecorded_snapshot_blocks_the_restart(lab, hosts):
 def unrecorded_switch_to_local_images_blocks_the_restart(lab, hosts):
     """Switch guests to local images while vcs-guestd is down, and then kill their host.
 
-    The new images are not on GFS2. Only the failed host's image locks show that the old images were
-    no longer in use.
+    The new images are not on GFS2. The failed host's image locks are the only evidence that the
+    guests had stopped using their old images.
     """
     for name in 'snap', 'pivot', 'same':
         hosts.add(3, name)
@@ -547,7 +547,8 @@ def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
     hosts.run(host, '''virsh dumpxml fast | sed "s/cache='none'//" >/run/xml &&
                        virsh define /run/xml && virsh start fast''')
     run = hosts.wait_count('fast').run
-    # libvirt calls no hook that could refuse a hot-plugged disk, so vcs-guestd pauses the guest.
+    # libvirt has no hook in which vcs-guestd could refuse a hot-plugged disk, so vcs-guestd pauses
+    # the guest instead.
     hosts.run(host, f'truncate -s 1M {SHARED}/more && '
                     f'virsh attach-disk fast {SHARED}/more vdb --cache none --config --live')
     hosts.wait_output(3 - host, 'vcsctl guest list', unsafe)
@@ -785,7 +786,7 @@ class Faults:
 @pytest.mark.release
 @pytest.mark.parametrize('batch', range(0, int(os.environ.get('ROUNDS') or 10), 10))
 def test_soak_random_faults_never_run_a_guest_twice(lab, batch):
-    """Run ROUNDS random faults, in batches of ten on new hosts. Each batch has every fault type."""
+    """Run ROUNDS random faults. Each batch of ten uses new hosts and includes every fault type."""
     lab.rng.seed(lab.seed + batch)
     faults = Faults(lab)
     kinds = lab.rng.sample(Faults.KINDS, len(Faults.KINDS))

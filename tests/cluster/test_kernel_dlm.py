@@ -224,7 +224,7 @@ def test_journal_of_a_withdrawn_member_is_recovered(lab):
     filesystem.create_file_only_in_journal(3)
     since = lab.cursor()
     lab.hosts[3].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
-    # Wait for the replay that vcs_dlm requests. GFS2 requests a replay of its own, but that one
+    # Wait for the replay that vcs_dlm requests. GFS2 requests a replay of its own, but that replay
     # does not keep the withdrawn node's locks blocked.
     filesystem.cluster[1].wait_kernel(r'recover generation \d+ jid 1', since)
     assert filesystem.verify_synced_writes(1) == 1
@@ -351,7 +351,7 @@ def test_mounting_spectator_lets_a_writer_mount_and_replay(lab):
 
 @pytest.mark.release
 def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
-    """The journal's inode refers to a resource group, which the unmount must not free first.
+    """The unmount must not free a resource group while the journal's inode still refers to it.
 
     Only KASAN detects this use after free.
     """
@@ -447,7 +447,7 @@ def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
 @pytest.mark.release
 @pytest.mark.also(release=['cman-trixie-kernel-dlm'])
 def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
-    """After Linux 6.1, an unpatched DLM would wait for the pending connect() to time out."""
+    """In kernels newer than 6.1, an unpatched DLM waits for the pending connect() to time out."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     gfs2.stall_recovery(cluster[3])
@@ -617,7 +617,7 @@ def fail_random_nodes(mounts):
     lab.loop.parallel([mount_or_unmount_busy_node, kill_victims])
     survivors = [nodeid for nodeid in cluster.nodeids if nodeid not in (busy, *victims)]
     mounts.wait_lines(survivors)
-    # Verify now: a later mount would replay a missed journal, and so hide the bug.
+    # Verify before the next mount, which would replay any journal that the recovery has missed.
     mounts.verify_synced_writes(rng.choice(survivors))
     if action == 'unmount':
         mounts.mount(busy)

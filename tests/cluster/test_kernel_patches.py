@@ -61,7 +61,7 @@ def start_read(host, name, direct=False):
 
 
 def read_first_letters(host, names, direct=False):
-    """Return the first letter of each file."""
+    """Return the first letter of the contents of each file."""
     return ''.join(start_read(host, name, direct).result()[0] for name in names)
 
 
@@ -121,9 +121,9 @@ def prepare_truncation(host, names):
 
 
 def fail_master_of_queued_conversions(lab, names):
-    """Kill the lock master, node 4, while conversions of nodes 1 and 2 wait for node 3's lock.
+    """Kill the lock master, node 4, while node 3 blocks lock conversions by nodes 1 and 2.
 
-    Returns the jobs of nodes 1 and 2. If node 1 becomes the new master of a lock, its own
+    Returns the jobs of nodes 1 and 2. If node 1 becomes the new master of a lock, node 1's
     conversion is first in the rebuilt queue.
     """
     second, first, holder, master = lab.hosts.values()
@@ -209,9 +209,9 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     lab.sleep(1)
     lab.power.set_mode('normal')
 
-    # Keep the writer at the last recovery barrier until it has received the holder's unlock
-    # requests. Node 1 coordinates the barrier and polls the members in order. Block its connection
-    # to the converter first, so that node 1 pauses after it has polled the writer.
+    # Keep the writer node at the last recovery barrier until it has received the holder's unlock
+    # requests. Node 1 coordinates the barrier and polls the members in order. First block node 1's
+    # connection to the converter node, so that node 1 pauses after it has polled the writer.
     lab.wait_for(r'dlm_recover_rsbs \d+ done', writer.nodeid, 'kernel', since)
     lab.network.block_port(gfs2.DLM_PORT, (1, converter.nodeid))
     lab.sleep(0.5)
@@ -368,8 +368,8 @@ def make_control_lock_value_stale(cluster, journals=4, mkfs_options=''):
     Node 2 is the master of the control lock. If node 2 fails, the DLM restores the lock's value
     from node 3, whose stale copy does not list the journal of node 4.
     """
-    # The filesystem's name determines the node on which vcs-dlmd starts the replay without a delay.
-    # With the name "fs", that node is not node 3.
+    # The filesystem's name determines which node is the preferred replayer, whose vcs-dlmd starts
+    # the replay without a delay. The name "fs" selects a node other than node 3.
     lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, 'fs')
     filesystem.mkfs(journals, mkfs_options)
     # The first node to mount is the master of the control lock. Read-only mounts record that a
@@ -428,7 +428,7 @@ def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, portable=False, any_manager=True)
 def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
-    """vcs-dlmd works around the stock GFS2 forgetting the journal. vcs_dlm has a patched GFS2."""
+    """The stock GFS2 forgets the journal. vcs-dlmd works around that; vcs_dlm has a GFS2 patch."""
     cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
     cluster.form()
     gfs2.start_dlmd(cluster)
@@ -458,7 +458,7 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
 
 
 def fail_lock_master_while_daemons_cannot_replay(lab, *nodeids, **layout):
-    """Evict the master of the control lock while the daemons of these nodes cannot open the disk.
+    """Evict the master of the control lock while vcs-dlmd on these nodes cannot open the disk.
 
     Node 3 has enough votes to keep quorum on its own. Returns the filesystem.
     """
@@ -570,7 +570,7 @@ def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
 @with_vcs_dlmd
 @pytest.mark.lab(patched=('gfs2',))
 def test_read_by_another_node_can_start_a_withdrawal(lab):
-    """To demote its lock for the reader, node 2 must write to a disk that it has lost."""
+    """To demote its lock for the reader, node 2 must write to the disk, and that write fails."""
     if gfs2.crashes_after_withdrawal(lab.hosts[2]):
         pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
     filesystem = gfs2.Gfs2(Cluster(lab), options=gfs2.NO_STATFS_SYNC).start(1, 2)
@@ -623,7 +623,7 @@ def start_preemption(storage, device='/dev/sda'):
 
 
 def check_preemption_waits_for_write(storage, device='/dev/sda'):
-    """Verify that a preemption does not complete while the target holds a write of the victim."""
+    """Verify that a preemption waits while the SCSI target delays a write of the victim."""
     preemption = start_preemption(storage, device)
     storage.lab.sleep(2)
     overtaken = not preemption.running
@@ -701,7 +701,7 @@ def test_lio_survives_the_preemption_of_a_waiting_preemptor(lab):
     new_key, path = VICTIM_KEY + 1, PATH_OF_KEY[VICTIM_KEY]
     start_delayed_write(storage, VICTIM_KEY)
     first = start_preemption(storage)
-    # Clear the unit attention with which the next command reports the lost registration.
+    # Clear the pending unit attention, which reports that the registration was preempted.
     host.try_run(f'exec sg_persist --in --read-keys {path}')
     host.run(f'exec sg_persist --out --register --param-sark={new_key} {path}')
     second = host.start(f'exec preempt {path} {new_key} {FENCER_KEY}')
@@ -726,7 +726,7 @@ def test_lio_lets_a_new_session_write_after_preempting_its_earlier_sessions_key(
 @with_patched_lio
 @pytest.mark.lab(disk_size=2 * san.DISK_MIB)
 def test_lio_moves_the_reservation_to_another_port_when_its_holder_is_unmapped(lab):
-    """The unmapped port has a second registration, which must not become the next holder."""
+    """The reservation must not move to the second registration on the unmapped port."""
     storage, host = san.San(lab), lab.hosts[1]
     storage.connect()
 

@@ -100,7 +100,7 @@ def test_replayed_packets_do_not_evict_a_healthy_node(lab):
     nodes.wait_members('alpha', [1, 2, 3])
 
     # Each packet of node 1 reaches node 3 from the attacker's address first. If node 3 replied to
-    # that address, node 1 would stop receiving its heartbeats.
+    # that address, node 1 would stop receiving node 3's heartbeats.
     host.run('tc qdisc add dev v3 root netem delay 30ms')
     recorder = start_recorder('pass v2 5440 10.78.0.1 10.79.0.3 10.79.0.99')
     wait_packets(1, count=40)
@@ -110,9 +110,9 @@ def test_replayed_packets_do_not_evict_a_healthy_node(lab):
     assert not nodeids_with_log_code(1, 'suspect')
     assert nodes.members(1, 'alpha') == [1, 2, 3]
 
-    # Record heartbeats from node 2 for a later replay. Disconnect node 1 for five heartbeats (too
-    # few to suspect node 2), reconnect it, and disconnect it again for node 2's last five. Each
-    # heartbeat is two packets, one to each peer.
+    # Record heartbeats from node 2 for a later replay. Disconnect node 1 for five heartbeats, which
+    # is too short for node 1 to suspect node 2. Reconnect node 1, and disconnect it again during
+    # node 2's last five heartbeats. Each heartbeat is two packets, one to each peer.
     recorder = start_recorder('record v2 5440 /tmp/packets')
     for command in ('ip link set v1 nomaster', 'ip link set v1 master br0',
                     'ip link set v1 nomaster'):

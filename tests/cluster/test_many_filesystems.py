@@ -12,7 +12,7 @@ from stack.cluster import Cluster
 from stack.filesystems import Filesystems
 
 JOURNAL = filesystems.recommended_journal_size()
-# Only cman: the time limits and the intervals between failures assume its failure timeout.
+# Run only with cman: the time limits and the failure intervals assume cman's failure timeout.
 CMAN_ONLY = {'providers': ['cman'], 'portable': False}
 FIVE_NODES = pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY, any_manager=True)
 ROUNDS = int(os.environ.get('ROUNDS') or 20)
@@ -148,7 +148,7 @@ def test_random_failures_lose_no_synced_write(lab):
 @pytest.mark.release
 @pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
 def test_soak_node_failures_lose_no_synced_write(lab, batch):
-    """Run ROUNDS node failures, with new filesystems after every twenty."""
+    """Run ROUNDS node failures. Each batch of twenty gets new filesystems."""
     lab.rng.seed(lab.seed + batch)
     kill_random_nodes(lab, 20)
 
@@ -198,7 +198,7 @@ def inject_faults_during_recovery(cluster, fault, nr_reloads):
                  any_dlm=False)
 @pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
 def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
-    """Run ROUNDS recoveries on a changing mix of DLMs, with new filesystems after every twenty."""
+    """Run ROUNDS recoveries on a mix of stock and patched DLMs, in batches of twenty."""
     lab.rng.seed(lab.seed + batch)
     cluster = Cluster(lab)
     mounts = Filesystems(cluster, 3).mkfs()
@@ -210,7 +210,8 @@ def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
         victims = inject_faults_during_recovery(cluster, *SECOND_FAULTS[index % len(SECOND_FAULTS)])
         survivors = [host.nodeid for host in lab.running_hosts()]
         mounts.wait_lines(survivors)
-        # Verify now: the victims' mounts would replay a missed journal, and so hide the bug.
+        # Verify before the victims mount again. Those mounts would replay any journal that the
+        # recovery has missed, and so hide the bug.
         mounts.verify_synced_writes(lab.rng.choice(survivors))
         for victim in victims:
             lab.hosts[victim].patched = ('dlm',) if lab.rng.random() < 0.75 else ()

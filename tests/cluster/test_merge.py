@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Partitions that heal before a fence, or that interrupt a view change or a leave."""
+"""Network partitions that heal before a fence, or that interrupt a view change or a leave."""
 
 import pytest
 

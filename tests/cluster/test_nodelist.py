@@ -60,7 +60,7 @@ class Nodes(Namespaces):
                                f'/tmp/{nodeid}/alpha.conf {arguments}', source or command)
 
     def command(self, nodeid, command, arguments='', error=None):
-        """Run vcsctl and return its output. It must succeed, or fail with error if given."""
+        """Run vcsctl and return its output. Expect the message `error` if given, else success."""
         job = self.spawn(nodeid, command, arguments)
         assert bool(job.wait()) == bool(error) and (error or '') in job.text(), job.text()
         return job.text()
@@ -176,10 +176,9 @@ def change_fence_plug_and_node_address(nodes):
 
 
 def rejoin_node_restored_from_backup(nodes):
-    """Restore node 3 from a backup that lacks the new plug of node 2.
+    """Restore node 3 from a backup made before node 2's plug was changed in fence.conf.
 
-    The current nodelist no longer includes that change to fence.conf, so fence.conf must be copied
-    by hand.
+    The current nodelist no longer carries that change, so fence.conf must be copied by hand.
     """
     nodes.stop(3)
     nodes.restore_backup(3)
@@ -205,7 +204,7 @@ def remove_two_nodes(nodes):
     assert nodes.units[5].wait() == 0
 
     # The cluster forms without node 4. While the cluster has a majority, node 4 must be fenced even
-    # if it is removed with --powered-off.
+    # if its removal uses --powered-off.
     nodes.stop(4, 1, 2, 3)
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)
@@ -298,7 +297,7 @@ def remove_offline_node_from_two_node_cluster(nodes):
 
 
 def force_incomplete_node_removal(nodes):
-    """Force the removal of a node that could not store its own removal and then failed."""
+    """Force the removal of a node that failed after it was unable to store the new nodelist."""
     nodes.run('mount -o remount,ro /tmp/2')
     since = nodes.lab.cursor()
     removal = nodes.spawn(1, 'node remove', 'two --yes')
@@ -336,7 +335,7 @@ def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
 
 
 def interrupt_nodelist_change(nodes, nodeid, change):
-    """Stop all nodes while only this node has stored a change, and back up its files."""
+    """Stop all nodes when only `nodeid` has stored a nodelist change. Back up that node's files."""
     others = [other for other in (1, 2, 3) if other != nodeid]
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)

@@ -85,7 +85,7 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     cluster, filesystem = start_cluster_and_isolate_node_1(lab)
     isolated = cluster[1]
 
-    # The override must not power off the majority, whether those nodes are idle or writing.
+    # The forced removal must not power off nodes 2 and 3, whether they are idle or writing.
     for nodeid in 2, 3:
         lab.power.set_mode('unexpected', nodeid)
     isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is not quorate and the missing nodes might have')
@@ -93,7 +93,7 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is writing to GFS2 filesystem lab:gfs')
     isolated.vcsctl_must_fail('status', 'NOT quorate')
 
-    # Once node 3 is off, node 2 cannot have quorum on its own, so the override may fence node 2.
+    # With node 3 off, node 2 cannot have quorum alone, so the forced removal may fence node 2.
     filesystem.stop_writers(2)
     lab.power.set_mode('failing')
     lab.hosts[3].kill()
@@ -170,7 +170,7 @@ def test_peers_option_that_omits_a_known_node_is_refused(lab):
 def assert_second_cluster_cannot_mount(lab, refusal):
     """Form a second cluster on node 1, and verify that its mount is refused.
 
-    The join itself succeeds: it uses a module parameter, so vcsctl cannot check the nodelist.
+    The join succeeds because it uses a module parameter, which bypasses vcsctl's nodelist check.
     """
     first, filesystem = isolate_former_member(lab)
     first.host.run('rmmod vcs_cman && modprobe vcs_cman '
@@ -215,7 +215,7 @@ def test_corosync_conf_that_omits_known_nodes_cannot_form_a_cluster(lab):
 @pytest.mark.slow
 @pytest.mark.lab(portable=False)
 def test_fence_does_not_power_on_a_removed_node(lab):
-    """vcs-fenced on the other members can learn of the removal only from the nodelist."""
+    """Only the nodelist tells vcs-fenced on the other members that node 3 was removed."""
     cluster = configuration.start_cluster(lab)
     for node in cluster.select([1, 2]):
         node.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
@@ -242,7 +242,7 @@ def test_fence_does_not_power_on_a_node_that_was_confirmed_off(lab):
     first.host.run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_replay(3, since)
 
-    # When the cluster forms again, it fences the absent node 3, but must not power it on.
+    # When the cluster forms again, it fences the absent node 3, but must not power node 3 on.
     cluster.unmount(1, 2)
     cluster.leave(1, 2)
     lab.power.set_mode('normal')
@@ -279,7 +279,7 @@ def test_confirm_is_refused_while_the_node_is_on_the_network(lab):
 
 @pytest.mark.lab(**gfs2.NEEDS, hosts=2, providers=['cman', 'userbridge'], portable=False)
 def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
-    """Node 2 is cut off, unfenceable and writes no file. Only disk heartbeats show it is up."""
+    """Node 2 is partitioned, idle and cannot be fenced. Only its disk heartbeats show it is up."""
     cluster = Cluster(lab, two_node=True)
     filesystem = gfs2.Gfs2(cluster).start(journals=2)
     first, confirm = cluster[1], 'fence confirm lab 2 --yes'
@@ -386,7 +386,7 @@ def test_confirm_detects_a_writing_node_although_a_peer_is_blocked(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
 def test_confirm_detects_a_writing_node_although_a_local_mount_is_pending(lab):
-    """Node 3 uses journal 0, and sysfs also shows jid 0 for a mount that has no journal yet."""
+    """Node 3 uses journal 0. On node 1, sysfs shows jid 0 too, for a mount without a journal."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(3)
     filesystem.start_writer(3, 'absent', pause_ms=500)
@@ -619,7 +619,7 @@ def test_overrides_detect_a_writing_node_although_no_peer_has_a_mount(lab):
     cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes',
                                 'is writing to GFS2 filesystem lab:gfs')
 
-    # A nodelist that omits the other nodes must not override the quorum either.
+    # Joining with a nodelist that omits the other nodes would bypass quorum, and is refused too.
     cluster[2].dlmd.kill()
     cluster[2].dlmd.wait()
     lab.hosts[2].run('vcsctl cluster leave lab')

@@ -15,7 +15,7 @@ FILE = f'{gfs2.MOUNT_POINT}/held'
 
 
 def find_lock(node, kind, **process):
-    """Return a lock whose holder or waiter has the fields in process, or None."""
+    """Return a lock with a holder or waiter that matches all fields of `process`, or None."""
     return next((lock for lock in json.loads(node.host.run('exec vcsctl lock list -j'))
                  if lock['lock'] == kind and any(process.items() <= entry.items()
                                                  for entry in lock['waiters'] + lock['holders'])),

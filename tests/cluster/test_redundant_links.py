@@ -252,8 +252,8 @@ def test_node_add_reports_a_missing_link(lab):
 def test_address_of_a_removed_link_does_not_replace_link_0(lab):
     """Late packets arrive on a removed link.
 
-    Link 0 is kept down, because its packets would correct a wrongly stored address and hide the
-    bug.
+    Link 0 is kept down, because a packet on link 0 would correct a wrongly stored peer address and
+    so hide the bug.
     """
     cluster = configuration.start_cluster(lab)
     lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth1')

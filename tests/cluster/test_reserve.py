@@ -42,7 +42,7 @@ def fence_node_with_delayed_write(lab, cluster, seconds):
 
 @one_disk
 def test_fence_waits_for_a_write_in_the_target(lab):
-    """A fence waits for the victim's writes that the target has accepted (reserve.rst, R2)."""
+    """A fence waits for any write of the victim that is pending in the target (reserve.rst, R2)."""
     cluster = ReserveCluster(lab).start()
     # Log in again, as after SAN maintenance, so that the target sees new sessions.
     for path in PATHS:
@@ -297,7 +297,10 @@ def test_watchdog_resets_the_node_unless_watchdogd_restarts_in_time(lab):
 @pytest.mark.slow
 @one_disk
 def test_longest_allowed_failure_timeout_does_not_expire_the_survivors_leases(lab):
-    """The coordinator fails while the array stalls. A longer failure timeout must be refused."""
+    """The longest allowed failure timeout must cover a coordinator failure during an array stall.
+
+    A longer failure timeout must be refused.
+    """
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure(cluster.nodeids, 'heartbeat = 1000\ndead_threshold = 8')
@@ -320,7 +323,7 @@ def test_longest_allowed_failure_timeout_does_not_expire_the_survivors_leases(la
 @pytest.mark.release
 @one_disk
 def test_lease_starts_when_the_probe_is_sent_not_when_it_completes(lab):
-    """A late reply renews the lease only from the time its probe was sent (reserve.rst, R6).
+    """A renewed lease runs from when the probe was sent, not from the reply (reserve.rst, R6).
 
     The target stalls for 4 s. Node 3 gets the late replies, but can send no new request.
     """
@@ -344,7 +347,7 @@ def test_lease_starts_when_the_probe_is_sent_not_when_it_completes(lab):
 
 @one_disk
 def test_exclusive_service_moves_only_when_its_node_is_off(lab):
-    """Node 3 leaves by force. The other nodes cannot know that its service has stopped."""
+    """Node 3 does a forced leave, so the others cannot know whether its service has stopped."""
     cluster = ReserveCluster(lab).start()
     for nodeid in 3, 1:
         lab.hosts[nodeid].spawn('exec vcsctl run --group g -- sh -c "echo runs; sleep 1000"', 'run')
@@ -372,7 +375,7 @@ def test_fence_without_quorum_waits_for_the_lease_to_expire(lab):
 
 @pytest.mark.lab(hosts=6, disk_size=DISK_MIB)
 def test_victim_is_declared_off_although_the_fencing_node_fails(lab):
-    """Node 1 preempts node 3's key and fails. Node 2 must declare node 3 off (reserve.rst, R6)."""
+    """Node 1 preempts node 3's key, then dies. Node 2 must declare node 3 off (reserve.rst, R6)."""
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)

@@ -37,7 +37,7 @@ def listed_disks(host):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
 def test_quorum_force_is_refused_with_reservation_fencing(lab):
-    """Leases require any two quorums to overlap, which forcing would break (reserve.rst, R6)."""
+    """Forced quorum is refused: leases require any two quorums to overlap (reserve.rst, R6)."""
     start_with_disks(lab, [1])
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill()
@@ -56,7 +56,7 @@ def test_failure_timeout_too_long_for_the_lease_is_refused(lab):
 
 
 def test_added_disk_can_be_mounted_and_is_included_in_fences(lab):
-    """Only an added disk can be mounted, and fences then include it (reserve.rst, R1 and R3)."""
+    """Only a disk in the disk list can be mounted, and fences cover it (reserve.rst, R1 and R3)."""
     cluster, host = start_with_disks(lab, [1], filesystems=2), lab.hosts[1]
     cluster.start_dlmd()
     host.run(f'! mount -t gfs2 {DISK_2} /mnt')

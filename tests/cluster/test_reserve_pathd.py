@@ -47,7 +47,7 @@ def wait_until_pathd_stopped(cluster, nodeid, since):
 
 
 def join_and_stop_pathd_before(cluster, nodeid, step, skip=0):
-    """Join all nodes. vcs-pathd on this node stops before the step, and the other nodes write."""
+    """Join all nodes, with vcs-pathd on `nodeid` stopping before `step`. The other nodes write."""
     since = replace_pathd(cluster, nodeid, step, skip)
     cluster.up()
     wait_until_pathd_stopped(cluster, nodeid, since)
@@ -144,7 +144,7 @@ def test_late_register_does_not_let_the_fenced_node_fence_the_survivor(lab):
 @pytest.mark.release
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
 def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab):
-    """The link returns while a joining node's key is still being preempted (reserve.rst, R5).
+    """The link recovers while a joining node's key is still being preempted (reserve.rst, R5).
 
     The view therefore does not change.
     """
@@ -164,8 +164,8 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
     lab.hosts[2].start('exec dd if=/dev/zero of=/dev/sda bs=4k count=1 oflag=direct '
                        f'seek={DISK_MIB * 256 - 1}')
     cluster.san.wait_held_write(2, start)
-    # The link goes down twice. The first fence is cancelled when the link returns; the second is
-    # not.
+    # The link goes down twice. The first fence is cancelled when the link recovers, but the second
+    # fence is not.
     for seconds_up in 6, 1:
         cluster.isolate(2)
         lab.sleep(1.5)
@@ -302,7 +302,7 @@ def test_disk_add_does_not_complete_if_a_fenced_node_registers_on_the_new_disk(l
     since = replace_pathd(cluster, 3, 'register')
     job = host.start('exec vcsctl disk add /dev/mapper/disk2 2>&1')
     wait_until_pathd_stopped(cluster, 3, since)
-    # Take the paths to the first disk offline, so that node 3 cannot detect its fence.
+    # Take the first disk's paths offline, so that node 3 cannot detect that it has been fenced.
     lab.hosts[3].run('for path in sda sdc; do echo offline >/sys/block/$path/device/state; done')
     start = cluster.isolate(3)
     fenced = cluster.wait_logged(1, storage_fenced_log_pattern(3), start)
@@ -350,7 +350,7 @@ class DaemonKiller:
 
 class DaemonSoak(soak.IscsiSoak):
     def rejoin(self, nodeid):
-        """Leave and rejoin. vcs-pathd may stop at a random step until DaemonKiller kills it."""
+        """Leave and rejoin. If vcs-pathd stops at a random step, DaemonKiller later kills it."""
         cluster = self.cluster
         cluster.stop_writers(nodeid)
         self.observer.forget(nodeid)

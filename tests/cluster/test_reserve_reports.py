@@ -58,7 +58,7 @@ def remap_luns(cluster, path, disks):
 
 @pytest.mark.parametrize('cause', ['login-order', 'earlier-login'])
 def test_nodes_replace_their_keys_after_a_power_failure_changes_their_isids(lab, cause):
-    """All nodes lose power, and return with other ISIDs than those of their old registrations.
+    """All nodes lose power. After the reboot, their ISIDs differ from those they registered with.
 
     The ISIDs differ because the nodes log in to the portals in the opposite order, or because they
     had repeated a login before the failure. Each node must replace its old keys, write, and be able
@@ -122,7 +122,8 @@ def test_fence_race_has_the_same_winner_on_all_disks(lab):
 def test_fence_blocks_writes_to_a_disk_whose_reservation_was_released(lab):
     """A node fails while the disks have all keys but no reservation (reserve.rst, R2).
 
-    Removing a key from such a disk stops no write. Here, a script has released the reservations.
+    Removing a key from such a disk does not block any writes. Here, a script has released the
+    reservations.
 
     https://github.com/ClusterLabs/fence-agents/issues/576
     """
@@ -186,8 +187,9 @@ def test_probes_cause_no_udev_events(lab):
 def test_path_that_now_leads_to_another_disk_is_not_used(lab):
     """Two disks are unmapped from a portal, and mapped again with their LUNs exchanged.
 
-    The hosts keep their SCSI devices and the old WWIDs. The other disk has the node's key too,
-    but the path must not be used: writes or fence commands could reach the wrong disk.
+    The hosts keep their SCSI devices and the old WWIDs. A path now leads to the other disk, which
+    has the node's key too. That path must not be used: writes or fence commands could reach the
+    wrong disk.
 
     https://github.com/kubernetes/kubernetes/issues/59946
     """
@@ -239,7 +241,8 @@ def test_no_node_is_fenced_while_all_alua_ports_are_transitioning(lab):
 def test_last_of_two_nodes_survives_a_restart_of_the_iscsi_portals(lab):
     """One of two nodes loses power. Later, the portal groups are disabled and enabled again.
 
-    With SBD, the survivor rebooted. With LIO, the disks did not work afterwards.
+    In the SBD bug report, the survivor rebooted. In the LIO bug report, the disks did not work
+    afterwards.
 
     https://github.com/ClusterLabs/sbd/pull/76
     https://github.com/open-iscsi/targetcli-fb/issues/116
@@ -305,8 +308,8 @@ def test_multipathd_restart_during_a_san_outage_fails_no_write(lab):
 def test_path_without_a_key_returns_after_multipathd_is_reconfigured(lab):
     """multipathd is reconfigured while the path to an unavailable port is kept out of use.
 
-    On XenServer, multipathd then forgot the path. With vcs_reserve, multipathd finds a path that it
-    cannot open.
+    In the XenServer bug report, multipathd then forgot the path. With vcs_reserve, multipathd finds
+    the path but cannot open it.
 
     https://github.com/xapi-project/sm/pull/274
     """
@@ -332,8 +335,8 @@ def test_path_without_a_key_returns_after_multipathd_is_reconfigured(lab):
 def test_writes_continue_if_a_path_fails_while_iscsid_is_dead(lab):
     """iscsid has died on one node, and one of that node's paths fails.
 
-    Commands on such a path used to hang. All nodes must write again without iscsid, and the path
-    must return when iscsid does.
+    In the bug report, commands on such a path hung. All nodes must write again without iscsid, and
+    the path must recover when iscsid is restarted.
 
     https://github.com/open-iscsi/open-iscsi/issues/195
     """

@@ -218,7 +218,7 @@ def test_path_that_loses_its_key_is_registered_again(lab):
 def test_path_that_lost_its_key_is_not_registered_while_multipath_uses_it(lab):
     """Without vcs-pathd, a path that has lost its key stays in multipath (reserve.rst, R5).
 
-    The node reports this, and its unfencing becomes pending again.
+    The node reports the path, and its unfencing becomes pending again.
     """
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
@@ -271,8 +271,8 @@ def test_fenced_node_cannot_write_on_a_new_path(lab):
 def preempt_key_undetectably(lab):
     """Remove node 3's key in a way that node 3 cannot detect by reading the keys.
 
-    Node 2 leaves, preempts the key, and registers the same value itself. Returns the cluster, the
-    key and the start time.
+    Node 2 leaves, preempts node 3's key, and then registers the same key value from its own host.
+    Returns the cluster, the key and the start time.
     """
     cluster = join_with_one_path(lab, watchdog=False)
     key = max(cluster.keys_of(3))

@@ -84,7 +84,7 @@ def test_rolling_upgrade_keeps_gfs2_available(lab):
     filesystem.write_on_all()
     # Nodes with the old version recover a failed node that ran the new version.
     fail_and_rejoin(filesystem, 3)
-    # A mix of old and new versions recovers a failed node that ran the old version.
+    # One old and one new node recover a failed node that ran the old version.
     fail_and_rejoin(filesystem, 2)
     upgrade_tools(cluster[1])
     upgrade_modules(filesystem, cluster[1])

@@ -5,7 +5,8 @@ import pytest
 
 from stack.cluster import Cluster
 
-# One provider suffices: vcs.ko detects a restore with any provider, and corosync rejects clones.
+# Test only cman. vcs.ko detects a restore in the same way with any provider, and corosync itself
+# rejects clones.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
 

@@ -55,7 +55,7 @@ class Site:
         self.filesystem = gfs2.Gfs2(self.cluster).start()
         # {writer's event source: (node ID, job)} and {source: time of its last write}
         self.writers, self.last_write = {}, {}
-        # asked maps a node ID to the time of its last query. queries lists the running vcsctl
+        # `asked` maps a node ID to the time of its last query. `queries` lists the running vcsctl
         # commands as (command, node ID, stalled writer, time of its last write, job).
         self.asked, self.queries = {}, []
         self.causes = set()

@@ -11,8 +11,8 @@ from stack import configuration, gfs2
 from stack.cluster import Cluster
 from stack.debian import guide
 
-# After this many seconds, a wait's reported age has two digits, which distinguishes it from a new
-# wait.
+# After this many seconds, the reported age of a wait has two digits. A test can then tell an old
+# wait from a new one.
 OLD_WAIT_SECONDS = 10
 
 

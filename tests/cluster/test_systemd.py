@@ -58,8 +58,8 @@ def test_unit_state_follows_the_membership(lab):
     lab.wait_for('member-failed, node 2', 1, 'kernel', since)
     lab.network.heal()
     wait_for_unit_state(second, 'activating', 'this node is no longer a member')
-    # Ignore a failure of this command: node 2 needs no fence if it has already reported having no
-    # consumers.
+    # Ignore a failure of this command: node 2 needs no fence if it has already reported that it has
+    # no consumers.
     first.try_run('exec vcsctl fence confirm lab 2 --yes')
     assert wait_for_unit_state(second, 'active', 'member, quorate')['NRestarts'] != '0'
 

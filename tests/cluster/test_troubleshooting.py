@@ -33,7 +33,7 @@ echo "$input" | /usr/sbin/fence_lab
 
 
 def wait_diagnosis(host, symptom, cause):
-    """Repeat the first command that symptoms.rst gives for a symptom until it prints the cause."""
+    """Repeat a symptom's first command from symptoms.rst until the command prints the cause."""
     def output_names_cause():
         output = host.try_run(f'export COLUMNS=77; {command}', 120)[1]
         host.lab.note(f'{host.name}# {command}\n{output}')

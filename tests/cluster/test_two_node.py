@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Clusters of one and two nodes, in which a majority cannot decide."""
+"""Clusters of one and two nodes, in which no majority remains after a node failure."""
 
 import pytest
 

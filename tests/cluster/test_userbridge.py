@@ -28,7 +28,7 @@ SCRIPTS = {
     # The module is in use while one of its callbacks runs.
     'unmount_minigfs': 'until rmmod minigfs 2>/dev/null; do\n'
                        '[ -d /sys/module/minigfs ] || exit 1; usleep 100000; done',
-    # In this test mode the host resumes by itself if the suspend is not refused.
+    # With pm_test, the host resumes by itself if the suspend is not refused.
     'suspend_host': 'echo 1 >/sys/module/suspend/parameters/pm_test_delay\n'
                        'echo freezer >/sys/power/pm_test\n'
                        'echo freeze >/sys/power/state',
@@ -113,8 +113,8 @@ def test_one_node_cluster_survives_a_restart_of_its_daemon(lab):
     assert not node.find_events('listener', since)
     leave(daemon)
 
-    # A mounted filesystem keeps its deleted network namespace alive. Until the unmount, no other
-    # incarnation of the node may join.
+    # A mounted filesystem keeps its network namespace alive even after the namespace is deleted.
+    # Until the unmount, no other incarnation of the node may join.
     host.run(f'ip netns add other && {IN_NAMESPACE}vcsctl cluster join alpha '
              '--no-wait -p userbridge')
     daemon = start_example_daemon(lab, prefix=IN_NAMESPACE)

@@ -93,7 +93,7 @@ def test_check_does_not_expect_the_witness_to_host_guests(lab):
 
 
 def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
-    """A witness must not join a "distrust:" group, because failed group members are fenced."""
+    """A witness must not join a "distrust:" group, or its failure would require a fence."""
     cluster, filesystem = start_with_witness(lab)
     witness = cluster[WITNESS]
     witness.fenced.kill()
@@ -114,7 +114,7 @@ def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
 
 @pytest.mark.slow
 def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
-    """A witness that has mounted could write, so recovery must wait for it and report why."""
+    """A witness with GFS2 mounted could write, so recovery must wait for its fence and say why."""
     cluster, filesystem = start_with_witness(lab)
     filesystem.unmount(2)
     gfs2.start_dlmd(cluster, WITNESS)
@@ -137,7 +137,8 @@ def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
 @pytest.mark.slow
 def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
     cluster, filesystem = start_with_witness(lab)
-    # Until a host has recorded that all nodes were members, its next join waits for all nodes.
+    # A host's next join waits for all nodes, unless the host has recorded in lab.bootstrapped that
+    # all nodes have been members.
     lab.run_on_all(f'until grep -qF {lab.hosts[WITNESS].address} /var/lib/vcs/lab.bootstrapped; '
                    'do sleep 5; done', timeout=120)
     for host in lab.hosts.values():
@@ -195,7 +196,7 @@ def test_cluster_recovers_after_the_witness_and_a_storage_node_fail_together(lab
 
 @pytest.mark.slow
 def test_witness_refuses_quorum_and_fencing_overrides(lab):
-    """Each refusal must cite the witness role, not the shared disk, which every lab host has."""
+    """Every lab host has the shared disk. Refusals must cite the witness role, not that disk."""
     cluster, filesystem = start_with_witness(lab)
     lab.hosts[WITNESS].kill()
     lab.network.partition(STORAGE_NODES, [WITNESS])

@@ -103,8 +103,8 @@ static void full_hostname_table_drops_oldest_test(struct kunit *test)
 }
 
 /*
- * User-space clients cannot use up the groups that are reserved for kernel listeners, not even from
- * two nodes that each stay within the per-node limit on the number of groups.
+ * User-space clients cannot use up the groups that are reserved for kernel listeners. This holds
+ * even for clients on two nodes, each of which stays within the per-node limit on groups.
  */
 static void user_space_cannot_use_up_all_groups_test(struct kunit *test)
 {

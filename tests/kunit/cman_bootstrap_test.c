@@ -213,7 +213,7 @@ static void confirm_off_adds_no_votes_test(struct kunit *test)
 		confirm_powered_off(w, 4, n);
 	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[4], CMAN_ACT_VIEW, 0));
-	/* Nodes 2 and 3 start after all, and become members of the first view. */
+	/* Nodes 2 and 3 start despite the confirmation, and become members of the first view. */
 	sm_start_node(w, 1, 2);
 	sm_start_node(w, 2, 3);
 	sm_run_ticks(w, 30);
@@ -332,7 +332,7 @@ static void cluster_discovered_late_blocks_formation_test(struct kunit *test)
 	expect_formation_blocked_by_node(w, 0, 3);
 }
 
-/* An unknown node that belongs to no cluster blocks formation only while it is running. */
+/* A node that is in no cluster and not in the nodelist blocks formation only while it runs. */
 static void running_unknown_node_blocks_formation_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -341,7 +341,7 @@ static void running_unknown_node_blocks_formation_test(struct kunit *test)
 	sm_start_nodes(w, 2, 1);
 	set_nodelist_size(w, 3);
 	sm_start_node(w, 2, 3);
-	/* Only node 2 receives packets from the unknown node 3, and reports it to node 1. */
+	/* Only node 2 receives packets from the unknown node 3. Node 2 reports node 3 to node 1. */
 	w->cut[2] = BIT_ULL(0);
 	sm_run_ticks(w, 60);
 	expect_formation_blocked_by_node(w, 1, 3);

@@ -170,7 +170,7 @@ static void replayed_hello_does_not_fail_join_test(struct kunit *test)
 
 /*
  * Two partitions have fenced each other, so two different views have the same UUID and generation.
- * Only a node that lacks quorum accepts the eviction.
+ * Only a node that lacks quorum obeys an EVICTED message from the other partition.
  */
 static void diverged_view_evicts_only_inquorate_node_test(struct kunit *test)
 {
@@ -231,7 +231,7 @@ static void decision_from_diverged_view_is_dropped_test(struct kunit *test)
 	inject_from_other_cluster(w, 0, &decide);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
 
-	/* A view with an incarnation that is not in the current view. */
+	/* A view in which a member's incarnation differs from that in the current view. */
 	*next = sm->state;
 	next->generation = 2;
 	next->nr_departed = 0;
@@ -244,7 +244,7 @@ static void decision_from_diverged_view_is_dropped_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
 
-/* Send node 1 @ticks heartbeats from another cluster, which is quorate and has @votes votes. */
+/* For @ticks ticks, send heartbeats to node 1 from another, quorate cluster with @votes votes. */
 static void inject_other_cluster_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
 {
 	struct cman_msg hello = {

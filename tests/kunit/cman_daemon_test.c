@@ -221,8 +221,8 @@ static void early_delivery_needs_majority_test(struct kunit *test)
 }
 
 /*
- * Only the proposer can decide a view. An acceptor cannot, even if the acceptor and the proposer
- * together have a majority.
+ * Only the proposer can decide a view. An acceptor cannot decide a view, even if the acceptor and
+ * the proposer together have a majority.
  */
 static void only_proposer_decides_view_test(struct kunit *test)
 {

@@ -29,7 +29,7 @@ static void removal_needs_majority_test(struct kunit *test)
 	w = sm_world_create_formed(test, 4, false);
 	sm_crash_node(w, 0, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 2);
-	/* Three of the four nodes are left. After two more failures, there is no majority. */
+	/* Three of the four nodes remain. After two more failures, there is no majority. */
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
 	sm_run_ticks(w, 30);
@@ -165,7 +165,7 @@ static void no_eviction_if_quorum_would_be_lost_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
 
-/* Two broken links defer the evictions until a fifth node joins and provides a majority. */
+/* With two broken links, evictions wait until a fifth node joins and provides a majority. */
 static void deferred_eviction_runs_after_join_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 5, false);
@@ -327,7 +327,7 @@ static void expect_grace_period(struct kunit *test, struct sm_world *w, u32 tick
 			    "expected a grace period of %u ticks", ticks);
 }
 
-/* The grace period grows with the length of the outage, minus the 10 ticks of detection time. */
+/* A longer outage gives a longer grace period. The 10 ticks of detection time do not count. */
 static void grace_period_grows_with_outage_test(struct kunit *test)
 {
 	expect_grace_period(test, create_world_after_outage(test, 20), 30);

@@ -96,7 +96,7 @@ static struct sm_world *create_forced_quorum_world(struct kunit *test)
 	return w;
 }
 
-/* Forcing quorum adds the earlier votes to the nodelist, which must still fit into a packet. */
+/* Forcing quorum records the old votes in the nodelist. The nodelist must still fit in a packet. */
 static void forced_quorum_keeps_nodelist_within_size_limit_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
@@ -235,8 +235,8 @@ static void live_unknown_node_blocks_forced_change_test(struct kunit *test)
 }
 
 /*
- * A member of another cluster that is not in the local nodelist keeps blocking formation after it
- * has gone silent (safety.rst, P9).
+ * A node that belongs to another cluster and is not in the local nodelist blocks formation, even
+ * after that node has gone silent (safety.rst, P9).
  */
 static void silent_unknown_member_blocks_formation_test(struct kunit *test)
 {
@@ -269,7 +269,7 @@ static void forced_change_needs_latest_decision_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, set_node_state(w, 1, 0x1c, CMAN_NODE_REMOVED, true), -EBUSY);
 }
 
-/* A decision of the powered-off nodes is dropped if it arrives after the forced change. */
+/* A decision made by the powered-off nodes is dropped if it arrives after the forced change. */
 static void decision_after_forced_removal_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 5);
@@ -494,7 +494,7 @@ static void delete_node(struct sm_world *w, u32 n)
 	KUNIT_ASSERT_FALSE(w->test, w->nodes[0].sm->all & BIT(n));
 }
 
-/* Node 4 is deleted and added again, but the forced nodelist still lists it as a tombstone. */
+/* Node 4 is deleted and added again, but the forced nodelist still lists node 4 as a tombstone. */
 static void forced_nodelist_without_readded_node_is_refused_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 4);
@@ -506,7 +506,7 @@ static void forced_nodelist_without_readded_node_is_refused_test(struct kunit *t
 	add_node_and_expect_force_refused(w);
 }
 
-/* After a forced quorum, node 3 is deleted. Node 2 can still rejoin with its old nodelist. */
+/* Quorum is forced, and then node 3 is deleted. Node 2 can still rejoin with its old nodelist. */
 static void outdated_node_rejoins_after_a_deletion_test(struct kunit *test)
 {
 	struct sm_world *w = create_forced_quorum_world(test);
@@ -564,8 +564,8 @@ static void forced_nodelist_missing_a_change_is_refused_test(struct kunit *test)
 }
 
 /*
- * Nodes 2 to 4 of five fail. If @reboot is set, node 5 reboots before node 1 forces quorum. Node 1
- * gets two votes, so that it is quorate without node 5.
+ * In a five-node cluster, nodes 2 to 4 fail. If @reboot is set, node 5 reboots before node 1 forces
+ * quorum. Node 1 gets two votes, so that it is quorate without node 5.
  */
 static struct sm_world *force_quorum_with_two_survivors(struct kunit *test, bool reboot)
 {
@@ -596,7 +596,7 @@ static void rebooted_node_waits_for_missing_majority_test(struct kunit *test)
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 	const struct cman_wait_status *wait;
 
-	/* A later change must still record the votes from before quorum was forced. */
+	/* A later nodelist must still record the votes from before quorum was forced. */
 	commit_node_state(w, BIT(4), CMAN_NODE_ACTIVE);
 	reboot_node(w, 4);
 	run_ticks(w, 3 * WAIT_TICKS);
@@ -624,8 +624,8 @@ static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
 }
 
 /*
- * If quorum was forced during a nodelist change, even a single outdated node is assumed to have a
- * majority under its old nodelist.
+ * If quorum was forced during a nodelist change, it is unknown which votes the outdated nodes use.
+ * Even a single outdated node is therefore assumed to have a majority.
  */
 static void quorum_forced_during_change_assumes_old_majority_test(struct kunit *test)
 {

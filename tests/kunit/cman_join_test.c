@@ -40,7 +40,7 @@ static void node_that_stopped_io_rejoins_without_fence_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, query->action.query_admit.prev_fenced);
 	w->nodes[0].nr_seen = 0;
 
-	/* Without reboot_fences, I/O from before a reboot may still be in flight. */
+	/* Without reboot_fences, a rebooted node needs a fence: its I/O may be in flight. */
 	sm_start_node(w, 2, 555);
 	sm_run_ticks(w, 30);
 	query = sm_require_action(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
@@ -122,7 +122,7 @@ static void regained_quorum_invalidates_admission_test(struct kunit *test)
 
 	sm_crash_node(w, 2, 20);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
-	/* Node 2 receives this message, but is cut off from node 1 before its next heartbeat. */
+	/* Node 2 gets this message, but node 2's later heartbeats do not reach node 1. */
 	sm_submit(w, 0, 'x', 0);
 	sm_flush_packets(w);
 	w->cut[1] = BIT_ULL(0);
@@ -164,7 +164,7 @@ static void clone_of_live_member_cannot_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
 
-	/* The original reaches only node 2, and is evicted for the broken link. */
+	/* The original node 3 can reach only node 2, and is evicted because of the broken link. */
 	w->cut[2] = BIT_ULL(0);
 	sm_start_clone(w, 2, 556);
 	for (n = 0; sm_status_of(&w->nodes[2]).role == CMAN_ROLE_MEMBER; n++) {
@@ -195,7 +195,7 @@ static void snapshot_clone_does_not_replace_fence_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, query->action.query_admit.prev_fenced);
 }
 
-/* A node that restarts before its failure is detected rejoins in one view, without a fence. */
+/* A node that restarts before its failure is detected needs one view change and no fence. */
 static void quick_restart_needs_no_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -375,8 +375,8 @@ static void unanswered_join_is_logged_and_retried_test(struct kunit *test)
 }
 
 /*
- * Checks when a joining node's earlier incarnations are known to have stopped their I/O
- * (safety.rst, S5). The earlier incarnation of node 3 has load ID 102 and machine ID 3.
+ * Checks the conditions under which a joining node's earlier incarnations are known to have stopped
+ * their I/O (safety.rst, S5). The earlier incarnation of node 3 has load ID 102 and machine ID 3.
  */
 static void skipping_fence_needs_stopped_io_or_reboot_test(struct kunit *test)
 {
@@ -391,7 +391,7 @@ static void skipping_fence_needs_stopped_io_or_reboot_test(struct kunit *test)
 	info->drained = 1;
 	KUNIT_EXPECT_TRUE(test, cman_prev_incarnation_cannot_do_io(sm, 2));
 
-	/* After a reboot: the same host, a different host, and two hosts without an ID. */
+	/* The node rejoins after a reboot: with the same machine ID, a different one, and none. */
 	sm->config.reboot_fences = true;
 	*info = (struct vcs_join_info){ .load_id = 555, .machine_id = { 3 } };
 	KUNIT_EXPECT_TRUE(test, cman_prev_incarnation_cannot_do_io(sm, 2));

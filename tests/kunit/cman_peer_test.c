@@ -149,7 +149,7 @@ static void probe_replies_are_rate_limited_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, tx.ctl.type, CMAN_CTL_PROBE_REPLY);
 }
 
-/* A probe for another incarnation or address is dropped: it was replayed or forwarded. */
+/* A probe for another incarnation or address is dropped: such a probe was replayed or forwarded. */
 static void misdirected_probe_is_dropped_test(struct kunit *test)
 {
 	struct cman_ctl ctl = { .type = CMAN_CTL_PROBE, .incarnation = 76 };

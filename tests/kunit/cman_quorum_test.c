@@ -186,10 +186,10 @@ static void continuously_present_nodes_need_majority_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_acceptors_may_decide(config, &count));
 	count.base = 0x06;
 	KUNIT_EXPECT_FALSE(test, cman_acceptors_may_decide(config, &count));
-	/* A node that is not present now does not count towards the base. */
+	/* A base node that is no longer present does not count towards the base's majority. */
 	count.base = 0x0d;
 	KUNIT_EXPECT_FALSE(test, cman_acceptors_may_decide(config, &count));
-	/* The base needs no majority if all acceptors have replied. */
+	/* If all acceptors have replied, the base does not have to be a majority. */
 	count.base = 0;
 	count.acceptors = 0x04;
 	count.ended = 0;

@@ -115,7 +115,7 @@ static void member_leaves_only_if_another_member_has_newer_nodelist_test(struct 
 	sm_start_node(w, 4, 0);
 	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_MEMBER);
-	/* Node 1 does leave when an unreachable member returns with the newer nodelist. */
+	/* But node 1 leaves when a member that was unreachable returns with the newer nodelist. */
 	partition_nodes(w, BIT(0) | BIT(1) | BIT(4));
 	sm_start_node(w, 1, 0);
 	run_ticks(w, WAIT_TICKS);
@@ -207,8 +207,8 @@ static enum cman_drop send_removal_notice(struct sm_world *w, u32 n, u64 removed
 }
 
 /*
- * Node 3 was removed in version 2 and added again, so it ignores a removal notice for version 2. A
- * notice for version 4 evicts node 3.
+ * Node 3 was removed in nodelist version 2 and added again, so it ignores a removal notice for
+ * version 2. A notice for version 4 evicts node 3.
  */
 static void removal_notice_evicts_member_test(struct kunit *test)
 {
@@ -348,7 +348,8 @@ static void removed_node_gets_no_key_test(struct kunit *test)
 
 /*
  * A change waits until a majority has stored the joint nodelist, and the next change waits likewise
- * for the final nodelist (safety.rst, T2). Unlike run_ticks(), sm_run_ticks() stores nothing.
+ * for the final nodelist (safety.rst, T2). Unlike run_ticks(), sm_run_ticks() never reports a
+ * nodelist as stored.
  */
 static void change_waits_until_nodelist_is_stored_test(struct kunit *test)
 {
@@ -389,7 +390,7 @@ static void two_node_applies_only_after_commit_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 1);
 }
 
-/* A node refuses another cluster's nodelist, and a view with an older nodelist (safety.rst, T2). */
+/* A node refuses a foreign nodelist, and also a view whose nodelist is older (safety.rst, T2). */
 static void foreign_or_older_nodelist_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);

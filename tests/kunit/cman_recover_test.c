@@ -98,7 +98,7 @@ static void mutual_fence_evicts_both_nodes_test(struct kunit *test)
 	struct sm_world *w = create_mutually_fenced_world(test);
 	u32 n;
 
-	/* It makes no difference that one node has decided more slots. */
+	/* Both nodes are evicted even if one of them has decided more Paxos slots. */
 	sm_submit(w, 0, 'x', 0);
 	sm_flush_packets(w);
 	w->cut[0] = 0;
@@ -190,7 +190,7 @@ static void decision_from_before_restart_is_ignored_test(struct kunit *test)
 	KUNIT_ASSERT_LT(test, n, 60);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[4]).generation, 1);
 	inject_late_decision(w, decided, incarnation);
-	/* The decision is also ignored if it comes from a node that the old acceptors admitted. */
+	/* The decision is also ignored if the acceptors admitted its sender before restarting. */
 	inject_late_decision(w, decided, 4711);
 	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[4], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
@@ -218,7 +218,7 @@ static void complete_requested_fences(struct sm_world *w, u32 n)
 	}
 }
 
-/* When a fenced node returns, its new incarnation must not be fenced again. */
+/* When a fenced node returns, its new incarnation must not be fenced. */
 static void fenced_node_rejoins_without_second_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -265,7 +265,7 @@ static void blocked_joiner_is_fenced_test(struct kunit *test)
 	sm_run_ticks(w, 20);
 	sm_start_node(w, 2, 557);
 	sm_run_ticks(w, 40);
-	/* Only node 2 is fenced again, because it may have started an unknown incarnation. */
+	/* Only node 2 is fenced again: it may be running an incarnation unknown to node 1. */
 	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_FENCE, 1));
 	complete_requested_fences(w, 0);
 	KUNIT_EXPECT_FALSE(test, w->nodes[2].off);
@@ -334,7 +334,7 @@ static void nonmember_fenced_too_early_is_fenced_again_test(struct kunit *test)
 	w->nodes[2].off = true;
 	wait_for_fence_request(w, 3, &other);
 	complete_fence(w, &other);
-	/* Node 3 could have admitted nodes 5 and 2 after these two fences were requested. */
+	/* Node 3 could have admitted nodes 5 and 2 after their fences were requested. */
 	complete_fence(w, &early);
 	complete_fence(w, &back);
 	w->nodes[0].nr_seen = 0;
@@ -438,8 +438,8 @@ static void expect_fence_results_discarded(struct sm_world *w)
 }
 
 /*
- * Node 3 needs a majority of continuously present nodes (the base). It loses that majority when a
- * base node responds to a second coordinator, which may have admitted other nodes.
+ * Node 3 needs a majority of continuously present nodes (the base). Node 3 loses that majority when
+ * a base node responds to a second coordinator, which may have admitted other nodes.
  */
 static void reply_to_other_coordinator_invalidates_fences_test(struct kunit *test)
 {
@@ -591,7 +591,7 @@ static void second_failure_of_joiner_repeats_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, 3);
 }
 
-/* A storage-fenced node that becomes reachable again before the next view is evicted. */
+/* A storage-fenced node is evicted if it becomes reachable again before the next view. */
 static void reconnecting_fenced_node_is_evicted_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);

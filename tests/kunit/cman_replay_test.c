@@ -112,7 +112,7 @@ static void reordered_join_and_heartbeat_are_accepted_test(struct kunit *test)
 			check_replay(&r, INCARNATION, 6, CMAN_MSG_JOIN, now, now + 4));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
 			check_replay(&r, INCARNATION, 5, HELLO, now, now + 5));
-	/* A JOIN is still rejected if it is delayed, or if a newer JOIN has arrived. */
+	/* However, a JOIN is rejected if it is too old, or if a newer JOIN has arrived. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
 			check_replay(&r, INCARNATION, 2, CMAN_MSG_JOIN, now, now + 6));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
@@ -235,7 +235,7 @@ static void two_live_incarnations_mean_duplicate_nodeid_test(struct kunit *test)
 	verify_sender(&r, 0, 2, 1, now + 9000);
 	check_replay(&r, 2, 2, HELLO, now + 12000, now + 12000);
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_duplicate_nodeid(&r, now + 12000, 1000));
-	/* A duplicate is reported for as long as the first incarnation keeps sending. */
+	/* A duplicate node ID is reported for as long as the first incarnation keeps sending. */
 	verify_sender(&r, 0, 1, 3, now + 12000);
 	KUNIT_EXPECT_TRUE(test, cman_replay_is_duplicate_nodeid(&r, now + 12500, 1000));
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_duplicate_nodeid(&r, now + 13000, 1000));

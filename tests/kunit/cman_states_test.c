@@ -268,8 +268,8 @@ static void every_event_in_every_state_test(struct kunit *test)
 }
 
 /*
- * A node that lingers after leaving sends the view to all members with a single send action, even
- * in a cluster of the maximum size.
+ * A node in the state LINGERING, which has just left, sends the view to all members with a single
+ * send action, even in a cluster of the maximum size.
  */
 static void leaving_node_sends_view_in_one_action_test(struct kunit *test)
 {

@@ -79,7 +79,7 @@ static void pool_reserves_buffers_for_heartbeats_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_transport_pool_needs_refill(&w->transport));
 }
 
-/* The pool needs a refill once more buffers were taken than one round of heartbeats uses. */
+/* The pool needs a refill when it has supplied more buffers than one heartbeat round uses. */
 static void pool_needs_refill_after_one_heartbeat_round_test(struct kunit *test)
 {
 	struct transport_test *w = test->priv;

@@ -239,8 +239,8 @@ static void queue_quorate_action(struct cman_engine *engine, u64 generation)
 }
 
 /*
- * If the core rejects a later view, cman reports loss of quorum. The peers will remove this node,
- * so local consumers must stop.
+ * If the core rejects any view after the first, cman reports loss of quorum. The peers will remove
+ * this node, so local consumers must stop.
  */
 static void rejected_view_clears_quorum_test(struct kunit *test)
 {
@@ -306,7 +306,7 @@ static struct cman_action make_log_action(enum cman_log_code code, u32 nodeid, u
 	};
 }
 
-/* Alternating log entries are rate-limited like a single repeated entry. */
+/* Two log entries that alternate are rate-limited just like a single repeated entry. */
 static void alternating_log_entries_are_rate_limited_test(struct kunit *test)
 {
 	struct cman_action blocked = make_log_action(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the provider's debugfs file, which calls show() only between join() and leave(). */
+/* Tests the provider's debugfs file. The core calls show() only between join() and leave(). */
 #include <linux/fs.h>
 #include <linux/kthread.h>
 #include <linux/seq_file.h>

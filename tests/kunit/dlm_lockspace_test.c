@@ -22,7 +22,7 @@ static struct world {
 	struct vcs_group_member members[NR_NODES];
 	struct vcs_change change;
 	struct work_struct leave;
-	bool short_of_memory;		/* every other allocation fails */
+	bool short_of_memory;		/* every second allocation fails */
 	unsigned int nr_allocations;
 	int address_error;
 	bool has_address;		/* the DLM knows the remote node's address */
@@ -258,8 +258,8 @@ static void incompatible_new_member_fails_its_start_test(struct kunit *test)
 }
 
 /*
- * A failed start would reboot an existing member, so it ignores -EPROTO from an incompatible new
- * member. Any other error must fail the start, or the group would hang.
+ * An existing member ignores -EPROTO from an incompatible new member, because a failed start would
+ * reboot the existing member. Any other error must fail the start, or the group would hang.
  */
 static void established_member_ignores_incompatible_member_test(struct kunit *test)
 {
@@ -298,7 +298,7 @@ static void pending_leave_does_not_block_recovery_test(struct kunit *test)
 }
 
 /*
- * A start that is about to be aborted skips plocks_begin_recovery(), but can still receive
+ * If a start is about to be aborted, the node skips plocks_begin_recovery(), but can still receive
  * snapshots of POSIX locks. A node that is already in the lockspace must ignore these snapshots.
  */
 static void plock_snapshot_after_join_is_ignored_test(struct kunit *test)

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests queries about a cluster that has ended, and how long its state and log are kept. */
+/*
+ * Tests queries about an ended cluster, that is, one that this node has left or failed to join.
+ * Also tests how long the core keeps the state and log of such a cluster.
+ */
 #include "tests/kunit/fake.h"
 #include "tests/kunit/nl.h"
 #include "vcs/membership/leave.h"
@@ -73,7 +76,7 @@ static void eviction_reason_is_kept_test(struct kunit *test)
 			   "evicted by the cluster: removed after a link failure or nodelist change");
 	KUNIT_EXPECT_GT(test, count_in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
 
-	/* A cluster that has ended accepts only queries. */
+	/* After this node has left a cluster, only queries about that cluster are accepted. */
 	nl_begin(&nl, VCS_CMD_LEAVE, 0, FAKE_CLUSTER);
 	KUNIT_EXPECT_EQ(test, -ENOENT, nl_call(&nl, NULL, NULL));
 }
@@ -129,7 +132,7 @@ static void fail_to_join(struct kunit *test, const char *name)
 	vcs_cluster_put(cluster);
 }
 
-/* The core keeps only a limited number of ended clusters, to bound its memory use. */
+/* To bound its memory use, the core remembers only a few of the clusters that it has left. */
 static void oldest_ended_cluster_is_dropped_test(struct kunit *test)
 {
 	static const char *const names[] = { "a", "b", "c", "d", "e", "f" };

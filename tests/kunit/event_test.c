@@ -82,7 +82,7 @@ static void cluster_state_changes_send_events_test(struct kunit *test)
 			   "evicted by the cluster: removed after a link failure or nodelist change");
 	await_event(test, VCS_EVENT_CLUSTER_STATE);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_STATE), VCS_CLUSTER_LEFT);
-	/* No event is sent after the cluster has ended. */
+	/* No event is sent after this node's teardown of the cluster is complete. */
 	for (ms = 0; ms < TIMEOUT_MS && vcs_cluster_net(cluster); ms++)
 		usleep_range(900, 1100);
 	vcs_log(cluster, VCS_LOG_PROVIDER, 0, 0, "too late");
@@ -205,7 +205,7 @@ static void fence_requests_use_own_multicast_group_test(struct kunit *test)
 	fake_fail_and_publish(test, 2);
 	ticket = accept_fence_request(test);
 	KUNIT_EXPECT_FALSE(test, ticket.need_power_off);
-	/* The end of the cluster cancels the fence request. */
+	/* Leaving the cluster cancels the fence request. */
 	fake_end_cluster(test, cluster);
 	KUNIT_ASSERT_EQ(test, await_multicast(), VCS_CMD_FENCE_CANCELLED);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_CLUSTER), FAKE_CLUSTER);

@@ -228,8 +228,8 @@ static struct vcs_listener *find_test_listener(struct vcs_cluster *cluster)
 
 /*
  * Clean up after a failed assertion, which ends a test case before it calls fake_end_cluster().
- * Otherwise, vcs_unregister_provider() would wait forever for the case's cluster to end. The
- * cluster reference that the case held is leaked.
+ * Otherwise, vcs_unregister_provider() would wait forever for the node to leave the test case's
+ * cluster. The cluster reference that the case held is leaked.
  */
 static void end_abandoned_cluster(void)
 {

@@ -69,19 +69,19 @@ extern struct fake fake;
 
 int fake_provider_register(void);
 int fake_provider_register_with(u32 features);
-/* Also ends the cluster and its listeners, if a failed assertion has skipped fake_end_cluster(). */
+/* This also ends the cluster and its listeners if a failed assertion skipped fake_end_cluster(). */
 void fake_provider_unregister(void);
 /* Wrappers for use as the init and exit functions of a suite. */
 int fake_init(struct kunit *test);
 void fake_exit(struct kunit *test);
-/* Edit the next view, which fake_publish_view() then publishes. */
+/* These functions edit the next view, which fake_publish_view() then publishes. */
 void fake_add_node(u32 nodeid);
 void fake_add_prev_fenced(u32 nodeid);
 void fake_remove_node(u32 nodeid, enum vcs_leave_reason reason);
 /* Gives @nodeid a stateful listener and removes the node as failed, so that it must be fenced. */
 void fake_fail_node(u32 nodeid);
 int fake_publish_view(void);
-/* Publishes without waiting for memory. After -ENOMEM, the next call retries the same view. */
+/* Publishes the next view without waiting for memory. After -ENOMEM, the next call retries it. */
 int fake_try_publish(const char **reason);
 int fake_set_quorate(bool quorate);
 /* Publishes the next view and reports it as quorate. */
@@ -99,10 +99,13 @@ bool fake_left_within(unsigned int ms);
  * the cluster enters that state earlier.
  */
 void fake_await_join(struct kunit *test);
-/* Join and return a referenced cluster. fake_join_as_member() also publishes a view of node 1. */
+/*
+ * Both functions start a join and return the cluster with a reference held. fake_join_as_member()
+ * also publishes a view that contains node 1.
+ */
 struct vcs_cluster *fake_join_as_member(struct kunit *test, const char *options);
 struct vcs_cluster *fake_begin_join(struct kunit *test, const char *options);
-/* Forces a leave, waits until the cluster has ended, and drops the reference. */
+/* Forces a leave, waits until the local teardown is complete, and drops the reference. */
 void fake_end_cluster(struct kunit *test, struct vcs_cluster *cluster);
 /*
  * Simulates receiving a state transfer. Call only if @cluster has no listeners and its outgoing
@@ -145,8 +148,8 @@ struct spy_trace {
 struct spy {
 	struct vcs_listener listener;
 	struct vcs_listener_ops ops;
-	bool defer_stop, defer_start;	/* the test completes the callback */
-	bool hold_messages;		/* the test calls vcs_listener_release_message() */
+	bool defer_stop, defer_start;	/* if set, the test must complete the callback */
+	bool hold_messages;		/* if set, the test must release each message */
 	int start_error;		/* passed to vcs_listener_done() */
 	bool unregister_in_stop, unregister_in_ended;
 	struct completion *hold_start;	/* blocks start() */

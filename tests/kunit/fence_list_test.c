@@ -324,7 +324,7 @@ static void pending_earlier_incarnation_blocks_completion_test(struct kunit *tes
 	add_pending_fence(list, TARGET, 2, 20);
 	vcs_fence_list_find(list, TARGET, 2)->state = VCS_FENCE_FENCED;
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
-	/* An unlisted incarnation is not reported as fenced: it may postdate the pending one. */
+	/* An unlisted incarnation is not reported as fenced: it may be newer than incarnation 1. */
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 99, false));
 	vcs_fence_list_mark_fenced(list, TARGET, 1, "test");
 	KUNIT_EXPECT_TRUE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));

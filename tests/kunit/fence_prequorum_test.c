@@ -137,7 +137,7 @@ static void storage_fence_suffices_only_for_two_nodes_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test,
 			  join_is_blocked(world, 1, 2, true) &&
 			  join_is_blocked(world, 1, 2, false));
-	/* The removed node counts as powered off only after lease expiry (reserve.rst, R6). */
+	/* The removed node counts as powered off only after its lease expires (reserve.rst, R6). */
 	world->fenced = 2;
 	world_install_view(world, N1, VCS_LEAVE_FAILED);
 	msleep(1000);

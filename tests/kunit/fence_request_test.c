@@ -98,7 +98,7 @@ static void fence_confirm_fails_on_evicted_node_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ENOTCONN, err);
 }
 
-/* Without agreed messages, the members cannot agree on a fence. */
+/* If the provider does not support agreed messages, the members cannot agree on a fence. */
 static void fence_request_needs_agreed_messages_test(struct kunit *test)
 {
 	static const struct vcs_provider plain = { .name = "plain" };

@@ -232,8 +232,8 @@ static void membership_check_reports_no_disk_fault_test(struct kunit *test)
 
 /*
  * Without quorum, a delivered message neither confirms membership nor renews the lease
- * (reserve.rst, R5 and R6). The provider may deliver messages in a minority while the majority
- * fences this node.
+ * (reserve.rst, R5 and R6). The provider may deliver messages in a minority partition while the
+ * majority fences this node.
  */
 static void inquorate_node_cannot_renew_lease_test(struct kunit *test)
 {

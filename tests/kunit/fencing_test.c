@@ -157,7 +157,7 @@ static void timed_out_actor_is_replaced_test(struct kunit *test)
 
 /*
  * If the fence daemon of the fence actor exits, another member becomes the fence actor. That member
- * keeps the role when the daemon restarts.
+ * keeps the role even after the original fence actor's daemon has restarted.
  */
 static void actor_without_daemon_is_replaced_test(struct kunit *test)
 {
@@ -182,7 +182,7 @@ static void actor_without_daemon_is_replaced_test(struct kunit *test)
 }
 
 /*
- * A node's fence daemon exits, so the node announces that it cannot fence. The daemon returns
+ * A node's fence daemon exits, so the node announces that it cannot fence. The daemon restarts
  * before that message is delivered.
  */
 static void node_can_fence_after_quick_daemon_restart_test(struct kunit *test)
@@ -407,7 +407,7 @@ static void pending_fence_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 2, 3, false));
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 2, 3, true));
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 2, 4, false));
-	/* A new member has no fence list yet, so it blocks all joins. */
+	/* A new member has no fence list yet, so that member blocks all joins. */
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 4, false));
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 4, true));
 	world_node(world, 2)->submit_blocked = false;
@@ -475,7 +475,7 @@ static void any_fence_attempt_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 5, 4, true));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
 
-	/* Loss of quorum cancels the attempt, although the fence actor cannot announce that. */
+	/* Loss of quorum cancels the attempt, but the fence actor cannot notify the others. */
 	world_set_quorate(world, false);
 	EXPECT_UNTIL(world, world_node(world, 2)->cancelled == 1);
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 4, true));
@@ -583,7 +583,10 @@ static void fence_begin_msg_for_completed_fence_is_ignored_test(struct kunit *te
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 }
 
-/* The fence of a node absent at formation does not cover a later incarnation (safety.rst, S4). */
+/*
+ * If a node is fenced because it was absent at formation, that fence does not cover a later
+ * incarnation of the node (safety.rst, S4).
+ */
 static void fence_of_absent_node_omits_later_incarnation_test(struct kunit *test)
 {
 	struct world *world = test->priv;

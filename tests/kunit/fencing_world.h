@@ -50,7 +50,7 @@ struct world_node {
 	u32 cancelled;
 	u32 last_target;
 
-	u32 retries;		/* remaining retries from fenced(); the last one succeeds */
+	u32 retries;		/* retries left for fenced() to request; the last succeeds */
 	u32 nr_results;		/* number of fenced() calls */
 	u64 last_cookie;
 	enum vcs_fence_result last_result;

@@ -82,7 +82,7 @@ static void conflicting_name_or_level_is_rejected_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EEXIST, try_register(cluster, "a", VCS_LEVEL_LOCK));
 	KUNIT_EXPECT_NULL(test, spy->listener.state);
 	vcs_unregister_listener(&other->listener);
-	/* The group's other members use a different level. */
+	/* Registration fails if the group's other members use a different listener level. */
 	fake_add_and_publish(test, 2);
 	fake_peer_join(2, "dlm:b", VCS_LEVEL_LOCK);
 	KUNIT_EXPECT_EQ(test, -EINVAL, try_register(cluster, "dlm:b", VCS_LEVEL_FS));
@@ -314,7 +314,7 @@ static void only_one_incarnation_may_have_listeners_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* Unregistering from ended() is enough to complete the leave. */
+/* After an eviction, the leave completes if the listener unregisters from within ended(). */
 static void unregister_in_ended_completes_leave_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests allocation failures. The preallocated memory covers one view change; the next view change
- * waits for memory or is refused. A lost event must be detectable. Requires CONFIG_FAILSLAB.
+ * Tests allocation failures. The preallocated memory is enough for one view change. The next view
+ * change waits for memory or is refused. A subscriber must be able to detect a lost event. Requires
+ * CONFIG_FAILSLAB.
  */
 #include <linux/completion.h>
 #include <linux/delay.h>

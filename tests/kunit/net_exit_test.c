@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests the exit of a network namespace, simulated on init_net. The namespace's clusters end
- * without waiting for their listeners, and references to the clusters stay valid.
+ * Tests the exit of a network namespace, simulated on init_net. The namespace's clusters are torn
+ * down locally without waiting for their listeners, and references to the clusters stay valid.
  */
 #include <linux/delay.h>
 #include <linux/kthread.h>
@@ -55,7 +55,7 @@ static void exit_does_not_wait_for_callback_test(struct kunit *test)
 			vcs_join_cluster(&init_net, "other", FAKE_PROVIDER,
 					 NULL, NULL));
 	vcs_clusters_net_exit(vn);
-	/* The cluster has ended although a callback is still running. */
+	/* The local teardown has completed, although a callback is still running. */
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, cluster->error, -ENETDOWN);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
@@ -120,7 +120,7 @@ static void netns_exit_cancels_fence_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-/* The exit waits for the provider's join() to return, and then calls leave(). */
+/* The namespace exit waits for the provider's join() to return, and then calls leave(). */
 static void exit_waits_for_provider_join_test(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);

@@ -106,7 +106,7 @@ static void leave_errors_set_extack_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* After a forced leave, the cluster ends only when the stateful listener unregisters. */
+/* After a forced leave, local teardown completes only when the stateful listener unregisters. */
 static void leave_while_evicted_returns_ebusy_test(struct kunit *test)
 {
 	struct spy *spy = test_alloc(test, sizeof(*spy));

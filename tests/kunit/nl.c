@@ -26,7 +26,7 @@ static int nl_send(struct nl *nl)
 		.iov_base = nl->out->data,
 		.iov_len = nl->out->len,
 	};
-	struct msghdr msg = { };	/* no address, so the opener's rights are checked too */
+	struct msghdr msg = { };	/* without an address, netlink also checks the opener */
 	int ret;
 
 	((struct nlmsghdr *)nl->out->data)->nlmsg_len = nl->out->len;

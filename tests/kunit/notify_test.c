@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests uevents and the work item that sends them. Changes are coalesced, and after the cluster has
- * ended the work item sends nothing and holds no reference.
+ * Tests uevents and the work item that sends them. Changes are coalesced. After the local teardown
+ * of the cluster, the work item sends nothing and holds no reference.
  */
 #include <linux/delay.h>
 #include <linux/net.h>
@@ -118,7 +118,7 @@ static void no_uevents_after_cluster_ends_test(struct kunit *test)
 	int ms;
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
-	/* Two references remain: one held by this test, one by the list of ended clusters. */
+	/* Two references remain: this test's, and one from the list of torn-down clusters. */
 	for (ms = 0; ms < TIMEOUT_MS && kref_read(&cluster->ref) > 2; ms++)
 		usleep_range(900, 1100);
 	KUNIT_EXPECT_EQ(test, kref_read(&cluster->ref), 2);

@@ -88,7 +88,7 @@ static void start_and_finish_wait_for_all_members_test(struct kunit *test)
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "stop:2");
-	/* A member cannot be done before it has stopped. */
+	/* A "done" report from a member that has not reported "stopped" is ignored. */
 	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "");
 	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
@@ -104,7 +104,7 @@ static void start_and_finish_wait_for_all_members_test(struct kunit *test)
 	spy_expect(test, a, "start 3.4 -2 -3;finish 3.4;");
 }
 
-/* Changes to nodes outside the group do not affect the group. */
+/* Joins and departures of nodes that are not in the group do not affect the group. */
 static void changes_outside_group_are_ignored_test(struct kunit *test)
 {
 	struct spy *a = start_spy_alone(test), *b = &env->b;
@@ -175,8 +175,8 @@ static void superseded_start_cannot_be_completed_test(struct kunit *test)
 }
 
 /*
- * The changes of an unfinished recovery are reported again, even if some members were done
- * (safety.rst, G5).
+ * If a recovery does not finish, the next recovery reports the same membership changes again, even
+ * if some members had already reported "done" (safety.rst, G5).
  */
 static void unfinished_change_is_reported_again_test(struct kunit *test)
 {
@@ -329,7 +329,10 @@ static void new_wait_reason_resets_since_ms_test(struct kunit *test)
 	KUNIT_EXPECT_LT(test, info.since_ms, 2 * MSEC_PER_SEC);
 }
 
-/* An incarnation that a view replaces must be fenced as failed (safety.rst, S2 and S5). */
+/*
+ * If a view replaces a node's incarnation with a new one, the old incarnation counts as failed and
+ * must be fenced (safety.rst, S2 and S5).
+ */
 static void replaced_incarnation_is_fenced_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -386,7 +389,7 @@ static void storage_fence_does_not_replace_power_fence_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
-/* A fenced node is treated as failed while it is still in the view, and cannot rejoin the group. */
+/* A fenced node counts as failed even if it is still in the view, and cannot rejoin the group. */
 static void fenced_member_is_treated_as_failed_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -423,7 +426,10 @@ static void stateless_node_needs_no_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(env->cluster, 2, false));
 }
 
-/* A new group's first recovery waits for all fences: any failed node may have been a member. */
+/*
+ * The first recovery of a new group waits for all pending fences, because any failed node may have
+ * been a member of that group.
+ */
 static void first_start_waits_for_fences_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
@@ -459,7 +465,7 @@ static void withdrawal_is_ignored_during_shutdown_test(struct kunit *test)
 	system_state = SYSTEM_RUNNING;
 }
 
-/* A withdrawn listener's ended() is called once the others have recovered that listener's state. */
+/* A withdrawn listener's ended() is called once the other members have recovered its state. */
 static void withdrawn_listener_ends_after_recovery_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);

@@ -121,8 +121,8 @@ static void vm_restore_self_fences_test(struct kunit *test)
 }
 
 /*
- * A node that is restored from a snapshot still has its old caches. It therefore reboots even if it
- * was evicted before the snapshot was taken (safety.rst, S7).
+ * A VM that is restored from a snapshot still has its old caches. The VM therefore reboots even if
+ * its node was evicted before the snapshot was taken (safety.rst, S7).
  */
 static void vm_restore_reboots_evicted_node_test(struct kunit *test)
 {

@@ -222,8 +222,8 @@ static void r2_key_removal_is_verified(struct kunit *test)
 }
 
 /*
- * A cancelled request sends no preempt when its reply to READ KEYS arrives, because the target may
- * have rejoined by then.
+ * If a fence request is cancelled before the reply to READ KEYS arrives, the module sends no
+ * preempt, because the target may have rejoined by then.
  */
 static void r2_cancelled_request_preempts_nothing(struct kunit *test)
 {
@@ -256,8 +256,8 @@ static void r2_next_request_reads_the_keys_again(struct kunit *test)
 }
 
 /*
- * The slot of a cancelled fence is not reused while its preempt is still running. Otherwise, that
- * preempt could complete the fence of another incarnation.
+ * A cancelled fence keeps its entry in the fences[] array while its preempt is still running. If
+ * the entry were reused, that preempt could complete the fence of another incarnation.
  */
 static void r3_fence_slot_is_not_reused_during_preempt(struct kunit *test)
 {
@@ -318,7 +318,10 @@ static void r3_fence_includes_new_disk_once_activating(struct kunit *test)
 	world.a.abort_ms = 100;
 	EXPECT_FENCE(test, INCARNATION + 1, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_FALSE(test, world.a.keys[PEER]);
-	/* Disks are preempted in name order, not in the order of addition (reserve.rst, R4). */
+	/*
+	 * The key is preempted in the order of the disks' names, not in the order in which the
+	 * disks were added (reserve.rst, R4).
+	 */
 	KUNIT_EXPECT_GE(test, world.b.aborted_ms, world.a.aborted_ms);
 }
 
@@ -400,9 +403,9 @@ static void r5_no_key_is_registered_without_quorum(struct kunit *test)
 }
 
 /*
- * BEGIN_UNFENCE and END_UNFENCE each need a fresh confirmation by a majority that the node is still
- * a member. Another node may have fenced this node just before vcs-pathd read the keys, or just
- * before vcs-pathd registered this node's key.
+ * Before BEGIN_UNFENCE and again before END_UNFENCE, a majority must freshly confirm that the node
+ * is still a member. Another node may have fenced this node just before vcs-pathd read the keys, or
+ * just before vcs-pathd registered this node's key.
  */
 static void r5_unfence_needs_confirmed_membership(struct kunit *test)
 {
@@ -461,8 +464,8 @@ static void r5_confirmed_membership_releases_new_path(struct kunit *test)
 }
 
 /*
- * A lease renewal from before the REGISTER does not release a new path to multipath, because the
- * node may have been fenced between the renewal and the REGISTER.
+ * The module does not release a new path to multipath if the lease was last renewed before the
+ * REGISTER, because the node may have been fenced between the renewal and the REGISTER.
  */
 static void r5_renewal_before_register_keeps_path_claimed(struct kunit *test)
 {
@@ -476,8 +479,9 @@ static void r5_renewal_before_register_keeps_path_claimed(struct kunit *test)
 }
 
 /*
- * A new path is not released to multipath if membership is confirmed only in a later view. The node
- * may have been fenced, and then have become quorate by powering off the other nodes.
+ * The module does not release a new path to multipath if the view changes between the REGISTER and
+ * the confirmation of membership. The node may have been fenced, and may then have become quorate
+ * by powering off the other nodes.
  */
 static void r5_view_change_keeps_new_path_claimed(struct kunit *test)
 {
@@ -627,8 +631,8 @@ static void missing_key_on_foreign_disk_causes_no_reboot(struct kunit *test)
 }
 
 /*
- * A path that leads to another disk of the cluster is not used. A preempt through that path would
- * leave the target's key on the intended disk.
+ * A path that unexpectedly leads to a different cluster disk is not used. A preempt through that
+ * path would not remove the target's key from the intended disk.
  */
 static void r3_path_to_wrong_cluster_disk_is_not_used(struct kunit *test)
 {
@@ -749,8 +753,8 @@ static void r6_disk_being_removed_does_not_renew_lease(struct kunit *test)
 }
 
 /*
- * The cluster has restarted without its only disk, and the administrator replaces that disk. The
- * node, which is still waiting to be unfenced, must not reboot.
+ * The cluster has restarted while its only disk is unreachable, and the administrator replaces that
+ * disk. The node, which is still waiting to be unfenced, must not reboot.
  */
 static void disk_replacement_before_unfence_does_not_reboot(struct kunit *test)
 {
@@ -866,8 +870,8 @@ static void r6_lease_needs_a_known_detection_time(struct kunit *test)
 }
 
 /*
- * A new path to a disk that is being removed is registered only if the module can open the path
- * exclusively, because a filesystem may still be mounted on the disk.
+ * While a disk is being removed, a filesystem may still be mounted on it. The module therefore
+ * registers a new path to that disk only if the module can open the path exclusively.
  */
 static void r5_disk_being_removed_registers_only_claimed_path(struct kunit *test)
 {
@@ -879,9 +883,10 @@ static void r5_disk_being_removed_registers_only_claimed_path(struct kunit *test
 }
 
 /*
- * A new path is released to multipath only if membership is confirmed in the view of the path's
- * first REGISTER. Repeating the REGISTER in a later view does not help: the first REGISTER may have
- * put a key on the disk after a fence, and that key would let the second REGISTER succeed.
+ * A new path is released to multipath only if membership is confirmed in the same view in which the
+ * path's first REGISTER was sent. Repeating the REGISTER in a later view does not help: the first
+ * REGISTER may have put a key on the disk after a fence, and that key would let the second REGISTER
+ * succeed.
  */
 static void r5_register_retry_in_new_view_keeps_path_claimed(struct kunit *test)
 {

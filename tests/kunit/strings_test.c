@@ -47,7 +47,7 @@ static void enum_names_are_unique_test(struct kunit *test)
 	CHECK_NAMES(vcs_log_code_str);
 }
 
-/* "unknown" is both a valid fence result and the name of invalid values. */
+/* "unknown" is the name of the valid result VCS_FENCE_UNKNOWN, and also of any invalid value. */
 static void invalid_fence_result_is_named_unknown_test(struct kunit *test)
 {
 	KUNIT_EXPECT_STREQ(test, "unknown",

@@ -181,7 +181,7 @@ static void fence_result_is_returned_to_daemon_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, request_fence(NEXT_INCARNATION, 7), 0);
 	KUNIT_EXPECT_GT(test, fake_method_await_request(test)->delay_ms, 5000);
 	fake_method.handles_delay = false;
-	/* Incarnation 0 requests a fence of all incarnations of the member. */
+	/* A request with incarnation 0 fences all incarnations of the member. */
 	KUNIT_EXPECT_EQ(test, request_fence(0, 8), 0);
 
 	/* The result reaches the daemon with the cookie of its request (safety.rst, S3). */
@@ -201,8 +201,8 @@ static int send_may_join(u32 nodeid, bool prev_fenced)
 }
 
 /*
- * A new incarnation of a member may not join unless the daemon knows that the previous incarnation
- * has ended (safety.rst, S5).
+ * A new incarnation of a member is not allowed to join unless the daemon reports that the previous
+ * incarnation counts as fenced (safety.rst, S5).
  */
 static void may_join_refuses_unfenced_member_test(struct kunit *test)
 {

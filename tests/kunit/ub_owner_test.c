@@ -66,7 +66,7 @@ static void resume_after_grace_period_restores_quorum_test(struct kunit *test)
 	msleep(1000);
 	spy_expect(test, &spy, "view 1 inquorate;");
 	msleep(1500);
-	/* The grace period has expired. The other members may fence this node and continue. */
+	/* The grace period has expired, so the other members are free to fence this node. */
 	spy_expect(test, &spy, "");
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
@@ -325,7 +325,7 @@ static void netns_exit_sends_leave_request_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -ENOENT);
 }
 
-/* The cluster pins the userbridge module, but the daemon does not. */
+/* The cluster holds a reference to the userbridge module, but the daemon does not. */
 static void only_cluster_pins_userbridge_module_test(struct kunit *test)
 {
 	struct module *owner;

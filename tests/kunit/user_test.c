@@ -386,7 +386,7 @@ static void callbacks_fetched_late_stay_in_order_test(struct kunit *test)
 	expect_trace(test, client, "finish;");
 }
 
-/* A client that has withdrawn no longer times out while the other members recover its state. */
+/* While the other members recover a withdrawn client's state, that client does not time out. */
 static void withdrawn_client_does_not_time_out_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_withdraw(client->cookie));
@@ -473,7 +473,10 @@ static void user_groups_get_half_of_group_limit_test(struct kunit *test)
 	u32 i;
 
 	KUNIT_ASSERT_EQ(test, -EBUSY, client_join(test, other, false));
-	/* One group already exists. The second half of the groups is reserved for filesystems. */
+	/*
+	 * One group already exists. Half of the maximum number of groups is reserved for
+	 * filesystems.
+	 */
 	for (i = 1; i <= VCS_GROUPS_MAX + 1; i++) {
 		scnprintf(name, sizeof(name), "n%u", i);
 		options.level = i > VCS_USER_GROUPS_MAX ? VCS_LEVEL_LOCK : VCS_LEVEL_USER;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Plant bugs in a copy of the tree and require that the tests detect them.
+"""Mutation tests: inject bugs into a copy of the tree and require that the tests detect them.
 
 Each NAME.patch in this directory removes one guard of a safety rule. It is a
 unified diff that applies with "patch -p1", after a header of one-line fields:
@@ -10,7 +10,7 @@ unified diff that applies with "patch -p1", after a header of one-line fields:
     Test: the pytest node id of a quick or check test that must fail
     Expect: a regular expression that the message of that failure must match
 
-Test and Expect may be repeated, in pairs. To create a patch, plant the bug,
+Test and Expect may be repeated, in pairs. To create a patch, add the bug,
 append the output of "git diff -U1" to the header, and revert the change. Then
 verify it with "tests/run tests/mutants -k NAME".
 """
@@ -74,7 +74,7 @@ def scratch():
 
 @pytest.mark.quick
 def test_patches_apply():
-    """Also covers the patches with which cluster tests build their modules."""
+    """The mutants apply, and so do the patches with which cluster tests build their modules."""
     for patch in [*PATCHES, *support.TOP.glob('tests/cluster/patches/*.patch')]:
         apply_patch(patch, support.TOP, '--dry-run')
     assert all(expectations(patch) for patch in PATCHES)
@@ -87,7 +87,7 @@ def test_bug_is_detected(name, scratch, tmp_path, fresh_seed):
     apply_patch(patch, scratch)
     for nodeid, expected in expectations(patch):
         report = tmp_path / 'report.xml'
-        # --tier deselects a test that "make check" does not run.
+        # With --tier=check, a test that "make check" does not run is deselected.
         result = subprocess.run(
             [scratch / 'tests/run', '--tier=check', f'--seed={fresh_seed}',
              f'--junitxml={report}', f'--basetemp={tmp_path / "run"}', nodeid],

@@ -71,7 +71,8 @@ def check_report_has_no_secrets(machine):
 def check_failed_module_build_is_not_fatal(machine, release):
     """Verify that the hook and dpkg-reconfigure report a failed module build, but succeed.
 
-    To force a failing build, break the sources and truncate vcs.ko, as a power failure might.
+    Truncate vcs.ko, as a power failure might, to force a rebuild. Break the sources so that the
+    rebuild fails.
     """
     machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-[0-9]*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')

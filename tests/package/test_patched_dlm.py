@@ -21,7 +21,7 @@ BUILDING = 'vcs-dlm-dkms: building'
 
 
 class Kernel:
-    """The kernel whose headers are installed. The constructor removes its image and source."""
+    """The kernel whose headers are installed. __init__() purges the kernel's image and source."""
 
     def __init__(self, machine, dkms_suite=None):
         self.machine = machine
@@ -122,7 +122,7 @@ def check_secure_boot(machine, release, directory):
             assert node.run('mokutil --sb-state') == 'SecureBoot enabled'
             assert '[integrity]' in node.run('cat /sys/kernel/security/lockdown')
 
-        # modprobe does not fall back to the stock DLM, although the kernel would accept that
+        # modprobe does not fall back to the stock DLM, although the kernel would accept the stock
         # module.
         assert_locked_down()
         for module in 'vcs', 'dlm', 'gfs2':

@@ -2,7 +2,7 @@
 """Helpers for the style checks.
 
 Each check takes the tree to examine as an argument, which defaults to the project.
-test_selftest.py passes a tree with a planted error instead.
+test_selftest.py passes a tree with a deliberate error instead.
 """
 
 import concurrent.futures

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.slow
 
 COLUMNS = 80
 
-# Files that refer to the documentation of the Linux kernel, or that plant invalid references.
+# Files that refer to the Linux kernel's documentation, or have invalid references on purpose.
 FOREIGN_REFERENCES = (':!LICENSES', ':!scripts/netlink-generate', ':!tests/kernels',
                       ':!tests/style/test_selftest.py', ':!patches/linux/rfc',
                       ':!scripts/kernel-dlm-build', ':!scripts/suite-source',

@@ -38,7 +38,7 @@ def test_tutorial_has_the_expected_steps(page):
 
 
 def called_doc_reader_name(node):
-    """Return "guide" or "readme" if the node calls that function with constant arguments."""
+    """Return "guide" or "readme" if the AST node calls that function with constant arguments."""
     if isinstance(node, ast.Call) and all(isinstance(arg, ast.Constant) for arg in node.args):
         name = ast.unparse(node.func).removeprefix('debian.')
         return name if name in READERS else None
@@ -46,7 +46,7 @@ def called_doc_reader_name(node):
 
 
 def unpacking_statement(tree, call):
-    """Return a statement that unpacks "blocks" in the same way as the test unpacks the call."""
+    """Return an assignment that unpacks "blocks" as the test unpacks the result of the call."""
     for node in ast.walk(tree):
         if isinstance(node, ast.Assign) and (
                 node.value is call or isinstance(node.value, ast.GeneratorExp) and

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Verify that each style check fails when an error is planted in a copy of the project."""
+"""Verify that each style check detects an error that is injected into a copy of the project."""
 
 import shutil
 

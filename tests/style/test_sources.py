@@ -108,7 +108,7 @@ def test_exports_are_gpl_and_documented(tree=TOP):
 
 
 def test_consumer_api_is_small(tree=TOP):
-    """A consumer's author must learn the whole API, so limit its functions and callbacks."""
+    """Limit the number of functions and callbacks: a consumer's author must learn them all."""
     header = 'include/linux/vcs.h'
     code = without_comments_and_strings(read(tree, header))
     functions = re.findall(r'^\w[^(;\n]*\b(vcs_\w+)\(', code, re.MULTILINE)

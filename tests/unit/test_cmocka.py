@@ -16,7 +16,7 @@ HERE = pathlib.Path(__file__).parent
 PROGRAMS = sorted(str(source.relative_to(HERE)).removesuffix('_test.c')
                   for source in HERE.glob('*/*_test.c'))
 
-# If RUN is the last line about a test case, the program crashed in it, so it counts as failed.
+# A test case whose last output line is RUN has crashed the program, and counts as failed.
 OUTCOMES = {'RUN': 'failed', 'OK': 'passed', 'FAILED': 'failed',
             'ERROR': 'failed', 'SKIPPED': 'skipped'}
 RESULT = re.compile(rf'\[ +({"|".join(OUTCOMES)}) +\] (\w+)$', re.MULTILINE)

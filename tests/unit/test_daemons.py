@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The daemons without a kernel module: arguments, signals and systemd."""
+"""Tests that need no kernel module: the daemons' arguments, signals and use of systemd."""
 
 import contextlib
 import os
@@ -75,7 +75,7 @@ def test_fenced_notifies_systemd_of_start_and_stop(tools, write, tmp_path):
         process.terminate()
         assert systemd.recv(100) == b'STOPPING=1'
         assert process.wait(30) == 0
-        # Without CAP_SYS_RESOURCE the flag cannot be set, and the daemon warns.
+        # Without CAP_SYS_RESOURCE, PF_MEMALLOC_NOIO cannot be set, and the daemon warns.
         flags = int(stat.rpartition(')')[2].split()[6])
         assert flags & PF_MEMALLOC_NOIO or 'cannot set PR_SET_IO_FLUSHER' in process.stderr.read()
 

@@ -18,7 +18,7 @@ OPTIONS = [
      'vcs-corosyncd.8'),
     ('tools/vcs-corosyncd/*.c', r'_option\(opt, len, "(\w+)="', 'The userbridge provider',
      'vcs-corosyncd.8'),
-    # The parser knows "peers" and "disks" only to reject them.
+    # Skip the keys "peers" and "disks": the parser matches them only to reject them.
     ('tools/vcsctl/config/conf.c', r'strcmp\(key, "(?!peers"|disks")(\w+)"',
      'Cluster configuration file', 'vcs-cluster.conf.5'),
     ('tools/lib/fence_conf_parse.c', r'strn?cmp\(key, "(\w+)', 'Fence configuration file',

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The bootstrap record, /var/lib/vcs/NAME.bootstrapped, lists the nodes of a cluster and this
- * host's boot ID. It is written the first time that all nodes are members at once.
+ * host's boot ID. The record is written when all nodes are members simultaneously for the first
+ * time.
  *
  * The record is used to detect a nodelist that was shortened or renumbered by hand. A node that was
  * deleted from the nodelist is never fenced, so it could run a second cluster on the same disks.
@@ -37,7 +38,7 @@ enum bootstrap_result {
 	BOOTSTRAP_RECORD_DAMAGED,	/* the record is empty, malformed or unreadable */
 };
 
-/* Append a node, unless @list is full. The kernel rejects a longer nodelist. */
+/* Append a node, unless @list is full. The kernel rejects any nodelist that would not fit. */
 void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const char *address);
 
 /*

@@ -34,9 +34,9 @@ void daemon_init(const char *name, bool foreground)
 }
 
 /*
- * Sets nice -20, the priority of the workqueues of vcs.ko. Do not use a real-time policy. Busy
- * real-time tasks could starve a real-time daemon until the systemd watchdog and the kernel's
- * callback timeout expired, whereas real-time throttling reserves CPU time for normal tasks.
+ * Sets nice -20, the priority of the workqueues of vcs.ko. Do not use a real-time policy: other
+ * real-time tasks could then starve the daemon until the systemd watchdog and the kernel's callback
+ * timeout expired. A normal task always gets some CPU time, thanks to real-time throttling.
  */
 static bool raise_priority(void)
 {

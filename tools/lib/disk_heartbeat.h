@@ -32,7 +32,7 @@ struct heartbeat_block {
 	struct heartbeat_slot slots[HEARTBEAT_SLOTS];
 } __attribute__((aligned(DISK_ALIGN)));
 
-/* Updates the slot of @nodeid. Fails without a change if @block holds non-heartbeat data. */
+/* Updates the slot of @nodeid. Fails, and changes nothing, if @block holds non-heartbeat data. */
 bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint64_t random);
 /* Returns the ID of the node that wrote slot @index, or 0 if the slot is free or unchanged. */
 uint32_t heartbeat_slot_writer(const struct heartbeat_block *before,

@@ -14,8 +14,8 @@ static const struct sockaddr_un dlmd_socket_address = { AF_UNIX, "/run/vcs-dlmd.
 
 /*
  * Format of a reply line for a POSIX lock that a node held when it failed: device, node ID, inode
- * number, first and last byte. vcs-dlmd starts listing the lock during the recovery that handles
- * the failure, and stops at the filesystem's next recovery.
+ * number, first and last byte. vcs-dlmd lists the lock from the recovery that handles the failure
+ * until the filesystem's next recovery.
  */
 #define DLMD_FAILED_LOCK	"failed-lock %ju %u %llu %llu %llu"
 /* Format of the line that ends the DLMD_FAILED_LOCK lines for one device and node ID. */

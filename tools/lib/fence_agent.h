@@ -51,9 +51,9 @@ struct agent_result {
 /* Formats a result, for example "exit 1: Connection timed out". Returns @buf. */
 const char *agent_describe_result(const struct agent_result *result, char *buf, size_t len);
 /*
- * Returns @copy, filled in with @device plus the agent's verbose options. Returns @device itself if
- * it already has a verbose option, or has no room for more options. Used to retry a failed run,
- * because most agents explain a failure only in verbose mode.
+ * Copies @device to @copy, adds the agent's verbose options, and returns @copy. Returns @device
+ * itself if @device already has a verbose option, or has no room for more options. Used to retry a
+ * failed run, because most agents explain a failure only in verbose mode.
  */
 const struct device *device_with_verbose_options(const struct device *device, struct device *copy);
 

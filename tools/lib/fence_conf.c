@@ -141,9 +141,9 @@ uint64_t device_address_digest(const struct device *device)
 }
 
 /*
- * Returns true if both devices control the same host: they have the same name, agent, plug and
- * options, apart from passwords. A device without a plug, address or key never matches, because its
- * plug defaults to the node ID, which is unique.
+ * Returns true if both devices control the same host, that is, if they have the same name, agent,
+ * plug and options, apart from passwords. A device that has no plug and no "ip", "ipaddr" or "key"
+ * option never matches, because its plug defaults to the node ID, which is unique.
  */
 static bool devices_control_same_host(const struct device *a, const struct device *b)
 {
@@ -620,7 +620,10 @@ struct walk {
 	int links;
 };
 
-/* Returns an error message if other users could modify the file. A sticky directory is safe. */
+/*
+ * Returns an error message if other users could modify the file, and NULL otherwise. Write
+ * permission for other users is accepted on a directory that has the sticky bit set.
+ */
 static const char *check_owner_and_mode(const struct stat *st)
 {
 	if (st->st_uid && st->st_uid != geteuid())

@@ -105,8 +105,8 @@ const struct section *config_find_section(const struct config *config,
  */
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
 /*
- * Returns true if fence.conf was updated by a nodelist whose config_version is above
- * @stored_version. @user_data is the current nodelist's user data; see vcsctl/nodelist/nodelist.h.
+ * Returns true if a nodelist version later than @stored_version carries a change to fence.conf.
+ * @user_data is the current nodelist's user data; see vcsctl/nodelist/nodelist.h.
  */
 bool fence_conf_changed_since_version(json_t *user_data, int64_t stored_version);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */

@@ -22,9 +22,9 @@
 #define DISTRUST_ANNOUNCE_MS	3000
 
 /*
- * Returns NULL if @device is trusted. Otherwise, returns a static buffer with the incarnation that
- * the node had when the device wrongly reported "off", or with the ID of the failed test. A NULL
- * @cluster matches any cluster.
+ * Returns NULL if @device is trusted. Otherwise, returns the ID of the distrust record in a static
+ * buffer. The ID is the node's incarnation when the device wrongly reported "off", or the ID of the
+ * failed fence test. A NULL @cluster matches any cluster.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
 /* Calls @fn with the node ID of each distrust record of @cluster. Skips in-memory records. */

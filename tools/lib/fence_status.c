@@ -63,8 +63,8 @@ static bool device_can_be_queried_now(const struct query_batch *batch, const str
 }
 
 /*
- * Returns true if the node is a member and not suspect, and so must be powered on. If @target names
- * no cluster, all clusters are checked.
+ * Returns true if the node is a member and not suspect, which shows that it is powered on. If
+ * @target names no cluster, all clusters are checked.
  */
 static bool target_is_live_member(const struct target *target)
 {
@@ -163,10 +163,10 @@ static void on_recheck_timer_expired(struct watch *timer)
 }
 
 /*
- * Evaluates the agent's second run, which follows a nonzero exit code from "status". After an
- * error, the second run shows whether the agent works at all. After exit code 2 ("off"), the second
- * run uses the action "monitor" to rule out a broken agent: Python, for example, also exits with 2
- * if it cannot read the script.
+ * Evaluates the agent's second run, which follows a nonzero exit code from "status". If "status"
+ * failed, the second run shows whether the agent works at all. If "status" exited with 2 ("off"),
+ * the second run uses the action "monitor" to rule out a broken agent: Python, for example, also
+ * exits with 2 if it cannot read the script.
  */
 static void on_second_agent_run_done(void *arg, const struct agent_result *result)
 {

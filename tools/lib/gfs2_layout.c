@@ -112,7 +112,7 @@ static const char *walk_leaves(struct dir_walk *walk, const struct gfs2_dinode *
 			return "cannot read the journal index";
 		error = walk_dirent_block(walk, leaf, sizeof(struct gfs2_leaf));
 	}
-	/* The walk misses entries if GFS2 is splitting a leaf and has written only some blocks. */
+	/* The walk misses entries if GFS2 has written only some blocks of a leaf split so far. */
 	if (!error && walk->nr_entries < be32toh(inode->di_entries))
 		return "the journal index is incomplete";
 	return error;

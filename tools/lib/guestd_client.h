@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Client of the local vcs-guestd, used by vcsctl and the libvirt hook. Each connection carries one
- * JSON request and one JSON reply. A request has the keys "command" and "guest", and "prefer" or
- * "direct_io". An error reply has the key "error", and also "unknown" if the guest is not in the
- * guest list.
+ * JSON request and one JSON reply. A request has the key "command". A request about a guest also
+ * has "guest", and either "prefer" or "direct_io". An error reply has the key "error". If the guest
+ * is not in the guest list, the error reply also has the key "unknown".
  */
 #ifndef LIB_GUESTD_CLIENT_H
 #define LIB_GUESTD_CLIENT_H

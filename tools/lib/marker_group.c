@@ -83,7 +83,7 @@ void marker_group_dispatch(struct marker_group *marker)
 {
 	if (!marker->handle)
 		return;
-	/* A rejected listener has never started, so closing it also unregisters it. */
+	/* A rejected listener has never started, so closing its handle also unregisters it. */
 	if (vcs_listener_dispatch(marker->handle) == -ESTALE || marker->retry_at_ms)
 		marker_group_close(marker);
 }

@@ -78,8 +78,8 @@ void node_name_read(const char *dir, const char *cluster, uint32_t nodeid,
 
 	*name = '\0';
 	/*
-	 * Give up if several cluster files match. Also ignore corosync.conf if cman is loaded: the
-	 * file is then left over from a migration, and its node IDs may differ.
+	 * Give up if several cluster files match. Also ignore corosync.conf if vcs_cman is loaded:
+	 * the file is then left over from a migration from corosync, and its node IDs may differ.
 	 */
 	if (nr_files > 1 || (!nr_files && !access("/sys/module/vcs_cman", F_OK)))
 		return;

@@ -22,7 +22,7 @@ struct scsi_pr_out {
 	uint64_t key, action_key;
 };
 
-/* Open the disk @name, such as "sdb". Returns -1 on failure, or unless its state is "running". */
+/* Open the disk @name, such as "sdb". Returns -1 on failure or if its state is not "running". */
 int scsi_pr_open(const char *name);
 /*
  * The commands fail with -EBADE on a reservation conflict, with -EOPNOTSUPP if the disk rejects

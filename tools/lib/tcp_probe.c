@@ -27,7 +27,7 @@
 #define LOSS_PROBES	64	/* number of probes; one bit each in prober.replies */
 #define LOSS_PORT	(1024 - LOSS_PROBES)
 #define LOSS_WAIT_MS	5	/* timeout for the replies to one probe */
-#define LOSS_SILENT	16	/* unanswered probes before a node is no longer awaited */
+#define LOSS_SILENT	16	/* stop waiting for a node that answers none of this many probes */
 
 /* Each probe size has its own source port, so a reply shows which size got through. */
 enum { SMALL, FULL, SIZES };
@@ -208,7 +208,7 @@ static void receive_packets(struct prober *prober)
 	size_t skip = 0;
 	ssize_t len;
 
-	/* Limit the number of packets, so that a flood cannot keep the probe from timing out. */
+	/* Limit the number of packets read, so that a flood cannot delay the probe's timeout. */
 	for (int budget = 4096; budget; budget--) {
 		len = recvfrom(prober->raw_fd, &packet, sizeof(packet), MSG_DONTWAIT,
 			       (struct sockaddr *)&from, &from_len);
@@ -239,7 +239,7 @@ static int bind_source_port(struct prober *prober, int size)
 	return 0;
 }
 
-/* Accepts only packets to two ranges of @count local ports, which start at @first and @second. */
+/* Accepts only packets for the @count local ports from @first, or the @count from @second. */
 static int attach_port_filter(const struct prober *prober, uint16_t first, uint16_t second,
 			      uint16_t count)
 {

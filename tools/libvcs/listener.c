@@ -455,9 +455,9 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 	listener->dispatching = true;
 	do {
 		/*
-		 * Resend a failed completion before fetching the next callback. The kernel repeats
-		 * its notification only until a fetch, so a completion that failed again after the
-		 * fetch would never be retried.
+		 * Resend a failed completion before fetching the next callback. The kernel stops
+		 * repeating its notification once the callback has been fetched. If the resend came
+		 * after the fetch and failed again, nothing would trigger another retry.
 		 */
 		ret = listener_retry_completion(listener);
 		if (!ret)

@@ -86,7 +86,10 @@ struct nlattr *vcsi_nest_start(struct vcsi_socket *s, int type);
 void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest);
 /* Turn the current message into a dump request. */
 void vcsi_set_dump(struct vcsi_socket *s);
-/* Queue the current message for the next vcsi_call(). It is acknowledged only on failure. */
+/*
+ * Queue the current message for the next vcsi_call(). The kernel acknowledges a queued message only
+ * if it fails.
+ */
 void vcsi_batch_add(struct vcsi_socket *s);
 /* Send the message and pass each reply to @fn, which may be NULL. */
 int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg);

@@ -43,7 +43,7 @@ bool node_check_bridge_result(struct node *node, int ret, const char *what)
 {
 	if (!ret)
 		return true;
-	/* The kernel is leaving the cluster. Keep running the protocol, to notify the peers. */
+	/* This node is leaving the cluster. Keep running the protocol, to notify the peers. */
 	if (ret == -ESHUTDOWN) {
 		node->closing = true;
 		return true;
@@ -175,8 +175,8 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 	struct vcs_bridge_msg *msg;
 
 	/*
-	 * Do not deliver the message: a kernel that is leaving the cluster has dropped its submit
-	 * requests.
+	 * Do not deliver the message: this node is leaving the cluster, so the kernel has dropped
+	 * its submit requests.
 	 */
 	if (node->closing) {
 		node->position++;
@@ -208,7 +208,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
  * Set up batching: before the next decision, the leader waits for messages from the nodes that had
  * a message in the last decision. These nodes usually send another message, which takes one token
  * rotation to arrive. Without the wait, the leader would decide its own messages first and need a
- * second decision. The wait is no longer than the last decision took.
+ * second decision. The wait is limited to the duration of the last decision.
  */
 static void node_set_batch_wait(struct node *node)
 {

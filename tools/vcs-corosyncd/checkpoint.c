@@ -2,8 +2,8 @@
 /*
  * The checkpoint, which the kernel keeps across daemon restarts. The checkpoint holds the
  * configuration, the message position, and the protocol's durable state. A new daemon restores the
- * checkpoint, resumes the cluster, and delivers any part of the last decision that the kernel has
- * not received.
+ * checkpoint, resumes the cluster, and passes to the kernel any part of the last decision that the
+ * kernel has not yet received.
  */
 #include "../../cman_plugin/proto/cursor.h"
 #include "../../cman_plugin/proto/sm.h"
@@ -58,8 +58,8 @@ bool node_store_checkpoint(struct node *node, u64 position)
 		return false;
 	}
 	/*
-	 * If the store fails, callers send no packet. The peers thus never see protocol state that
-	 * a daemon restart would lose.
+	 * If the checkpoint cannot be stored, the callers send no packets. The peers thus never see
+	 * protocol state that a daemon restart would lose.
 	 */
 	return node_check_bridge_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
 							       w.len + len), "STORE") &&

@@ -24,7 +24,9 @@ void config_set_protocol_params(struct cman_config *config, u32 grace_ms)
 {
 	config->heartbeat_ms = HEARTBEAT_MS;
 	config->dead_threshold = DEAD_THRESHOLD;
-	/* A stalled daemon also stops sending heartbeats, so use the failure timeout here too. */
+	/*
+	 * A stalled daemon stops sending heartbeats, so the stall timeout is the failure timeout.
+	 */
 	config->stall_ms = HEARTBEAT_MS * DEAD_THRESHOLD;
 	config->formation_wait_ms = HEARTBEAT_MS * (DEAD_THRESHOLD + 5);
 	config->hold_ms = BRIDGE_DEADLINE_MS + grace_ms + STOP_MARGIN_MS;
@@ -228,7 +230,7 @@ bool nodelist_decode(struct cman_config *config, const u8 *buf, size_t len, u32 
 	u32 magic = cman_get_u32(&r), sum;
 
 	config->two_node = cman_get_u8(&r);
-	/* Ignore the result: the decoder rejects config_version 0, which is valid in this file. */
+	/* Ignore the return value: the decoder rejects config_version 0, which is valid here. */
 	cman_nodelist_decode(&r, &config->nodes);
 	sum = fnv1a_32(FNV32_BASIS, buf, len - r.len);
 	if (magic != FILE_MAGIC || cman_get_u32(&r) != sum || r.error || r.len ||

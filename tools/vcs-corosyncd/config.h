@@ -19,7 +19,7 @@
 /**
  * struct corosync_conf - the relevant parts of corosync's configuration
  * @nodeid: the local node
- * @reload_failed: the last reload failed, which removes arbitrary nodes from the list
+ * @reload_failed: corosync's last reload failed, so any node may be missing from @nodes
  * @too_many_nodes: not all nodes fit in @nodes
  * @nodeid_missing: a listed node has no node ID
  * @nodes: the nodes and their votes

@@ -525,7 +525,7 @@ static void join_or_leave_cpg_group(struct corosync *corosync)
 	node_set_corosync_quorate(corosync->node, corosync->quorate);
 }
 
-/* Report all peers as lost if corosync no longer delivers this node's own messages back. */
+/* Report all peers as lost if corosync has stopped looping back this node's own messages. */
 static void detect_corosync_stall(struct corosync *corosync)
 {
 	/* Skip the check in a single-node cluster, which sends no messages. */

@@ -197,7 +197,7 @@ static void main_loop(void)
 		poll(fds, FD_COUNT, wait_ms);
 	}
 	sd_notify(0, "STOPPING=1");
-	/* The peers see that the daemon has exited, and wait for it to be restarted. */
+	/* The peers will notice that this daemon has exited, and will wait for it to restart. */
 	if (node_is_active(&node))
 		log_text(LOG_WARNING,
 			 "exiting with the cluster suspended; restart vcs-corosyncd within %u s, or this node will be evicted and may be fenced",

@@ -121,7 +121,7 @@ void node_tick(struct node *node, u32 late_ms)
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch_kernel_requests(node);
 	} else if (!node_check_bridge_result(node, vcs_bridge_ping(node->bridge), "PING")) {
-		/* Send nothing: the daemon has lost the bridge, for example by a timeout. */
+		/* Send nothing: the daemon no longer owns the bridge (e.g. it has timed out). */
 		return;
 	}
 	node_start_protocol_if_ready(node);
@@ -141,7 +141,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 
 	(void)bridge;
 	(void)seq;
-	/* Ignore the request if an earlier run of the daemon has already started this join. */
+	/* Ignore the request if a previous daemon process has already started this join. */
 	if (node->phase != NODE_IDLE || incarnation != node->incarnation)
 		return;
 	scnprintf(node->options, sizeof(node->options), "%s", options);
@@ -162,12 +162,18 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 		node_process_event(node, &event);
 		return;
 	}
-	/* Do not reply if the peers could not be notified: a reply would report a clean leave. */
+	/*
+	 * If the peers could not be notified, do not reply to the kernel, which would interpret the
+	 * reply as a clean leave.
+	 */
 	if (node_is_reconnecting_to_bridge(node) ||
 	    (node->phase == NODE_ENDED && node->generation &&
 	     how == VCS_UB_HOW_CLEAN))
 		return;
-	/* A forced leave sends no message; the peers see the daemon leave the CPG group. */
+	/*
+	 * In a forced leave, send no message. The peers notice when the daemon leaves the CPG
+	 * group.
+	 */
 	if (node->phase == NODE_ACTIVE)
 		node_log(node,
 			 "forced leave: leaving the cluster without notifying the other nodes");

@@ -12,7 +12,7 @@
 #ifndef COROSYNCD_NODE_H
 #define COROSYNCD_NODE_H
 
-/* The cman protocol has its own struct vcs_member. */
+/* Rename libvcs's struct vcs_member, because the cman protocol uses the same name. */
 #define vcs_member libvcs_member
 #include <libvcs.h>
 #undef vcs_member
@@ -101,7 +101,7 @@ struct node {
 	char options[VCS_OPTIONS_MAX + 1];
 	bool join_requested;
 	u64 leave_seq;		/* seq of the kernel's leave request, or 0 if none */
-	bool closing;		/* the kernel is leaving and accepts no more views or messages */
+	bool closing;		/* this node is leaving; the kernel takes no views or messages */
 
 	/* The daemon's copy of the kernel's state. */
 	struct vcs_uuid uuid;
@@ -175,9 +175,9 @@ void node_dispatch_kernel_requests(struct node *node);
 /* Notify the protocol that corosync cannot reach @nodes. */
 void node_report_peers_lost(struct node *node, cman_set nodes);
 /*
- * Let the protocol decide the pending proposals. Call this after all ready events have been
- * processed, so that messages are batched. Returns the time in ms until the next call is needed, or
- * -1 if there is nothing to do until the next event.
+ * Make the protocol start a consensus round for the pending proposals. Call this after all ready
+ * events have been processed, so that messages are batched. Returns the time in ms until the next
+ * call is needed, or -1 if there is nothing to do until the next event.
  */
 int node_flush_messages(struct node *node);
 /* Notify the node that corosync has reloaded its configuration. */

@@ -72,8 +72,8 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 		return fail_join_on_file_error(node, -EINVAL, "the local node ID is not listed");
 	node_init_state_machine(node, config);
 	/*
-	 * The file's last write may not have reached the disk, so claim to have stored only version
-	 * 0 (@stored is the version plus 1).
+	 * The last write of the nodelist file may not have reached the disk. So report only
+	 * config_version 0 as stored (@stored holds the version plus 1).
 	 */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,
@@ -198,8 +198,8 @@ static void send_nodelist(struct node *node)
 
 /*
  * Handle a packet from a node that has no stored nodelist and whose nodelist differs from ours.
- * Send that node the local nodelist if possible. Returns false if the packet must be dropped.
- * Ignoring a sender that is not in our nodelist is safe, because our heartbeats keep the sender
+ * Send that node the local nodelist if possible. Returns false if the packet must be dropped. It is
+ * safe to ignore a sender that is not in our nodelist, because our heartbeats prevent the sender
  * from forming a cluster of its own (safety.rst, P9).
  */
 static bool offer_nodelist_to_new_node(struct node *node, u32 nodeid)
@@ -211,12 +211,14 @@ static bool offer_nodelist_to_new_node(struct node *node, u32 nodeid)
 		return false;
 	if (nodes->version)
 		send_nodelist(node);
-	/* If this node is a member, drop the packet, or the protocol would refuse the join. */
+	/*
+	 * A member drops the packet, because the protocol would otherwise refuse the sender's join.
+	 */
 	return node->sm.role != CMAN_ROLE_MEMBER &&
 	       (cman_nodes_eligible_to_join(nodes) & cman_bit(index));
 }
 
-/* Fail this node's join once its nodelist has differed from a quorate peer's for REFUSE_MS. */
+/* Fail the local join if a nodelist mismatch with a quorate peer has lasted for REFUSE_MS. */
 static void fail_join_if_mismatch_persists(struct node *node, u32 nodeid)
 {
 	u64 now = node->env.now_ms(node->env.arg);
@@ -429,7 +431,10 @@ static void start_nodelist_change(struct node *node)
 		return;
 	}
 	err = propose_nodelist(node, &next);
-	/* If the members would not be a majority of @next, first add the new nodes with 0 votes. */
+	/*
+	 * If the current members would not be a majority of @next, first add the new nodes with 0
+	 * votes.
+	 */
 	if (err == -ENOLINK && nodelist_lacks_corosync_nodes(&sm->config.nodes, &node->sync.conf)) {
 		nodelist_keep_only_nonvoting_adds(&next, &sm->config.nodes);
 		err = propose_nodelist(node, &next);

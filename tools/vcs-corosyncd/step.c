@@ -70,8 +70,8 @@ static int run_protocol_step(struct node *node, struct cman_event *event)
 }
 
 /*
- * Stop waiting and resume a suspended cluster if quorum is back, a peer has a newer view than the
- * restored one, or the wait has timed out.
+ * Resume a suspended cluster if quorum has been regained, if a peer has a newer view than the one
+ * restored from the checkpoint, or if the wait for quorum has timed out.
  */
 static void resume_cluster_if_ready(struct node *node)
 {

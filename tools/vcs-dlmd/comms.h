@@ -20,7 +20,9 @@ bool comms_ensure_members(const struct vcs_change *change);
  * lockspace still needs the address.
  */
 bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
-/* Return true if the DLM still has @nodeid configured for an incarnation other than this one. */
+/*
+ * Return true if the DLM's address for @nodeid belongs to an incarnation other than @incarnation.
+ */
 bool comms_addr_is_stale(uint32_t nodeid, uint64_t incarnation);
 /*
  * Reset the DLM connection to a node by deleting and re-adding the node's address. Returns false,
@@ -32,8 +34,9 @@ bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
 /*
  * Delete and re-add the address of every node that has no DLM connection to this node, unless
  * @is_listed returns true for that node. Re-adding the address resets the DLM's state for the node.
- * Call only just before the local DLM shuts down. At any other time the reset is unsafe, because a
- * peer that has merely lost its connection still uses the old DLM sequence numbers.
+ * Call this function only immediately before the local DLM shuts down. At any other time the reset
+ * is unsafe, because a peer that has merely lost its connection still uses the old DLM sequence
+ * numbers.
  */
 void comms_reset_disconnected_nodes(bool (*is_listed)(uint64_t incarnation));
 

@@ -82,8 +82,8 @@ struct answers {
 enum verdict {
 	VERDICT_WAIT,
 	VERDICT_COMPARE,	/* read the marker to see if the disk is shared */
-	VERDICT_UNVERIFIED,	/* other nodes have mounted, but none could write a marker */
-	VERDICT_FIRST,		/* no member of the health group has mounted */
+	VERDICT_UNVERIFIED,	/* mounted on other nodes, but none could write a marker */
+	VERDICT_FIRST,		/* not mounted on any member of the health group */
 };
 
 /*
@@ -131,7 +131,7 @@ static struct {
 	struct answers answers;
 	/* a lockspace member that cannot answer because its vcs-dlmd is not running, or 0 */
 	uint32_t absent_nodeid;
-	struct disk_marker before;		/* the marker before the request was sent */
+	struct disk_marker before;		/* as read before the request was sent */
 	uint64_t request_at_ms, log_at_ms;
 } check;
 
@@ -346,8 +346,8 @@ static void find_marker_writer_cb(const struct group_member *member, void *arg)
 	struct member_query *query = arg;
 
 	/*
-	 * Skip the nodes that use the vcs_dlm module, because they never answer. They register at a
-	 * different listener level, so the core will reject the local join anyway.
+	 * Skip the nodes that use the vcs_dlm module, because they never answer. That module uses a
+	 * different listener level, so the core will not let this node join their group anyway.
 	 */
 	if (member->level != VCS_LEVEL_LOCK)
 		return;

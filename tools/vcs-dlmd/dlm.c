@@ -15,7 +15,7 @@
 #define SPACES	CONFIG "/cluster/spaces"
 #define SYSFS	"/sys/kernel/dlm"
 
-/* Only the patched DLM has this attribute of a lockspace. */
+/* This sysfs attribute of a lockspace exists only if the DLM has the patch from patches/linux. */
 #define DONE_DELAY	"recover_done_delay_ms"
 
 /* DLM_RS_DONE of fs/dlm: the local node has finished recovery. */
@@ -202,10 +202,10 @@ static bool node_has_withdrawn(const struct vcs_change *change, uint32_t nodeid)
 }
 
 /*
- * Remove @m from configfs, unless its node is a member after @change. Since Linux 6.18, the DLM
- * detects a departure only from the rmdir, and forgets the departure if the lockspace is stopped
- * right afterwards. So create and remove the member's directory again in every recovery that lists
- * the member as departed.
+ * Remove @m from configfs, unless its node is a member after @change. In Linux 6.18 and later, the
+ * DLM detects a departure only from the rmdir of the member's directory, and forgets the departure
+ * if the lockspace is stopped right afterwards. So create and remove the member's directory again
+ * in every recovery that lists the member as departed.
  */
 static bool remove_member_if_departed(const char *ls_name, const struct vcs_change *change,
 				      const struct vcs_group_member *m)
@@ -231,7 +231,8 @@ static bool remove_member_if_departed(const char *ls_name, const struct vcs_chan
 
 /*
  * Create the configfs directory of a new member, or of a remote member that has left and rejoined.
- * Leave the directory of any other member alone, or the DLM would drop that member's locks.
+ * Do not re-create the directory of any other member, because the DLM would drop that member's
+ * locks.
  */
 static bool configure_member(const char *ls_name, const struct dlm_members *old_members,
 			     const struct vcs_group_member *m, bool local)

@@ -80,7 +80,7 @@ uint32_t evict_get_timeout_ms(void)
 {
 	struct view view = { 0 };
 
-	/* After an upgrade, the old module may still be loaded and may not report the timeout. */
+	/* After an upgrade, an old module that does not report the timeout may still be loaded. */
 	return query_cluster(&view) && view.timeout_ms ? view.timeout_ms : UINT32_MAX;
 }
 
@@ -160,7 +160,7 @@ static bool all_nodes_are_members(const struct view *view)
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
 
-/* Request fencing of @victims, but only if this node is the survivor with the lowest index. */
+/* Request fencing of @victims if this node has the lowest index of the nodes not in @victims. */
 static void fence_victims_if_first_survivor(const struct view *view, size_t local, uint64_t victims,
 					    const char *reason)
 {
@@ -183,9 +183,9 @@ void evict_partitioned_nodes(const struct link *nodes, size_t nr, size_t local,
 	if (!query_cluster(&view))
 		return;
 	/*
-	 * A link is "expired" once it has been broken long enough for an eviction. Evict nodes only
-	 * for the expired links. But first check that the cluster would stay quorate if all the
-	 * other broken links expired too.
+	 * A link is "expired" once it has been broken long enough for an eviction. Only expired
+	 * links cause an eviction, and only if the cluster would stay quorate if all the other
+	 * broken links expired too.
 	 */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;

@@ -21,7 +21,10 @@ uint32_t evict_get_timeout_ms(void);
 void evict_partitioned_nodes(const struct link *nodes, size_t nr, size_t local,
 			     const uint64_t *broken, const uint64_t *expired, uint64_t suspects,
 			     uint64_t lossy);
-/* Evict @nodes[@index], which is deadlocked. If @nr is 1, exit instead, which reboots this node. */
+/*
+ * Evict @nodes[@index], which is deadlocked. If @nr is 1, the daemon exits instead, which makes
+ * this node reboot.
+ */
 void evict_deadlocked_node(const struct link *nodes, size_t nr, size_t local, size_t index);
 /* Fill @ref_nodes with the addresses of the cluster members that are not in @nodes. */
 void evict_find_reference_nodes(const struct link *nodes, size_t nr,

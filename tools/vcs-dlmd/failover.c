@@ -103,7 +103,9 @@ static bool peer_test_tcp(const struct peer *peer)
 
 	if (tcp_probe_reachability(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
 		return true;
-	/* A peer without a lockspace refuses the connection; even that shows the link works. */
+	/*
+	 * A peer without a lockspace refuses the connection, which also proves that the link works.
+	 */
 	return node.refused && !peer->choice.is_stalled;
 }
 
@@ -172,7 +174,7 @@ static struct node_links links_shared_with_peer(const struct node_links *self,
 static void peer_set_links(struct peer *peer, const struct node_links *links)
 {
 	peer->is_applied = false;
-	/* The kernel may have rejected a route only because its interface had just gone down. */
+	/* Retry rejected routes: their interface may have been down only briefly. */
 	peer->unroutable = 0;
 	if (memcmp(&peer->links, links, sizeof(*links)))
 		*peer = (struct peer){ .links = *links };

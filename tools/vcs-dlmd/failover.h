@@ -10,7 +10,7 @@
 bool failover_start(const char *cluster);
 /*
  * Report that the DLM's connection to @nodeid, a member of a local lockspace, is stalled. The
- * traffic then moves to another link if the current one does not carry TCP.
+ * traffic then moves to another link if the current link fails a TCP test.
  */
 void failover_mark_peer_stalled(uint32_t nodeid);
 /* Undo all changes to the network configuration, and stop making any. Call this before exiting. */

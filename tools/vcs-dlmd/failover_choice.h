@@ -4,14 +4,14 @@
  *
  * Every link is probed once in each round. Switching links is cheap, whereas staying on a failed
  * link makes TCP double its retransmission timeout with each lost retransmission. So the traffic
- * leaves a link after a single lost probe, provided that another link has been at least as
+ * moves off a link after a single lost probe, provided that another link has been at least as
  * reliable. The traffic returns to a link with a lower number only after that link has lost no
  * probe for FAILBACK_ROUNDS. There is no failback to a link that has failed to carry TCP, because
  * the probes cannot show whether that fault has been repaired.
  *
  * A firewall may pass the probes on a link but drop the DLM's packets. TCP is therefore tested
  * after each link switch, and whenever the DLM's connection to the peer is stalled. The traffic
- * leaves a link if two tests in a row have failed.
+ * moves to another link if two consecutive tests fail.
  */
 #ifndef DLMD_FAILOVER_CHOICE_H
 #define DLMD_FAILOVER_CHOICE_H
@@ -34,7 +34,10 @@ struct failover_choice {
 	unsigned int rejected;
 	/* For each link, how many rounds are left until its last lost probe is forgotten. */
 	uint16_t penalty[VCS_LINKS_MAX];
-	/* Rounds until the next TCP test, or 0. A round counts only if another link replies. */
+	/*
+	 * Rounds until the next TCP test, or 0 if none is scheduled. A round counts only if the
+	 * peer has replied on a link other than @link.
+	 */
 	unsigned int tcp_test_in;
 	/* The last TCP test has failed, and is to be repeated. */
 	bool is_retest_due;

@@ -23,15 +23,15 @@
 #include "sysfs.h"
 
 /*
- * A disk is hung if it has requests pending but completes none for this long (two samples). With
- * three samples, detection would be too late if a recovery has already blocked a writing process
- * when the hang begins.
+ * A disk is hung if it has requests pending but completes none for this long (two samples). Waiting
+ * for a third sample would detect the hang too late in one case: when the hang begins after a
+ * recovery has already blocked a writing process.
  */
 #define HUNG_MS		1000
 /*
  * How long to keep reporting a disk as hung after the last bad sample. The next node to acquire a
- * lock may hang on the same disk, and the stall should be reported without a gap. So allow for the
- * rest of a sampling interval on this node, two samples on the other node, and a margin.
+ * lock may hang on the same disk, and the stall should be reported without a gap. So this time
+ * covers the rest of a sampling interval on this node, two samples on the other node, and a margin.
  */
 #define HOLD_MS		3500
 /* Enough for the core's limit of 128 groups, each with a filesystem on a disk with 15 paths. */

@@ -103,7 +103,10 @@ bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name)
 {
 	int initiator = gfs2_read_status(cluster, ls_name, "FS Freeze Initiator:");
 
-	/* Linux 6.1 calls the initiator flag "FS Frozen"; later, that name means another flag. */
+	/*
+	 * Linux 6.1 calls the initiator flag "FS Frozen". Later kernels use that name for a
+	 * different flag.
+	 */
 	return (initiator < 0 ? gfs2_read_status(cluster, ls_name, "FS Frozen:") : initiator) > 0;
 }
 

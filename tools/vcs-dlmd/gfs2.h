@@ -40,12 +40,13 @@ void gfs2_ack_withdraw(const char *cluster, const char *ls_name);
 enum gfs2_lock_state {
 	GFS2_LOCKS_BLOCKED,
 	GFS2_LOCKS_UNBLOCKED,
-	GFS2_LOCKS_RECOVERED,	/* unblocked, and GFS2 has seen all journals recovered */
+	GFS2_LOCKS_RECOVERED,	/* unblocked, and GFS2 found all journals recovered */
 };
 
 /*
  * Return whether GFS2 blocks lock requests, as it does until the journals of failed nodes have been
- * replayed. As a side effect, unblock a withdrawn filesystem, which would stay blocked forever.
+ * replayed. If the filesystem has withdrawn, also unblock it, because it would otherwise stay
+ * blocked forever.
  */
 enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, const char *ls_name);
 /*

@@ -3,10 +3,10 @@
  * User-space replay of the journals of failed nodes. The daemon replays a journal itself when GFS2
  * would not do so until after the DLM has started granting locks again.
  *
- * No other node modifies the replayed blocks. A node releases a lock only after it has written a
- * revoke record to its journal for every block under that lock. So the failed node held the locks
- * of all blocks that remain to be replayed, and no lock is granted during the replay. Two nodes may
- * replay concurrently, because both write the same data.
+ * The replay cannot conflict with filesystem writes on other nodes. A node releases a lock only
+ * after it has written a revoke record to its journal for every block under that lock. So the
+ * failed node held the locks of all blocks that remain to be replayed, and no lock is granted
+ * during the replay. Two nodes may replay concurrently, because both write the same data.
  */
 #ifndef DLMD_GFS2_REPLAY_H
 #define DLMD_GFS2_REPLAY_H

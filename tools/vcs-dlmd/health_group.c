@@ -99,7 +99,7 @@ static uint64_t last_report_ms;
 static struct vcs_recovery_id recovery;	/* the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static uint64_t finished_ms;		/* when the recovery finished */
-/* nodes whose DLM connection must still be reset; local_report has the value last sent */
+/* nodes whose DLM connection must still be reset; the last value sent is in local_report */
 static uint64_t resets_pending;
 
 /*
@@ -258,8 +258,8 @@ static void reject_or_reconnect_new_nodes(void)
 		broken[i] = reports[i].broken;
 		new_nodes |= reports[i].admitted ? 0 : BIT(i);
 		/*
-		 * This version always reports a nonzero resets_pending in a recovery, so 0
-		 * identifies an older vcs-dlmd that lacks the field.
+		 * During a recovery, this version of vcs-dlmd always reports a nonzero
+		 * resets_pending. So 0 identifies an older vcs-dlmd, which lacks the field.
 		 */
 		older_daemons |= reports[i].resets_pending ? 0 : BIT(i);
 	}
@@ -320,7 +320,10 @@ static void evict_for_broken_links(void)
 	evict_partitioned_nodes(links, nr_links, local, impaired, expired, suspects, lossy);
 }
 
-/* Evict only the deadlocked node with the lowest index, so that no two nodes fence each other. */
+/*
+ * Of the deadlocked nodes, evict only the one with the lowest index, so that no two nodes fence
+ * each other.
+ */
 static void evict_first_deadlocked_node(void)
 {
 	size_t i = 0;
@@ -380,8 +383,8 @@ static void fail_waiting_mounts(int error, const char *reason)
 /*
  * This node was evicted from the cluster or rejected by the health group, so stop monitoring and
  * fail any waiting mounts. (The mounts would otherwise hang, because an evicted node does not
- * reboot unless it is in a lockspace.) A rejected node that already has lockspaces tries to join
- * again instead.
+ * reboot unless it is in a lockspace.) If this node was rejected but already has lockspaces, it
+ * tries to rejoin the health group instead.
  */
 static void on_ended(struct vcs_listener *l, int error, void *arg)
 {
@@ -517,7 +520,7 @@ static void advance_recovery(void)
 		.recovery_seq = recovery.seq,
 		.claims = claimed_reset_tokens_mask(),
 		.stall = local_report.stall,	/* a recovery does not end a stall */
-		.resets_pending = ~BIT(local),	/* not yet known which peers are new */
+		.resets_pending = ~BIT(local),	/* all peers: any of them may be new */
 	};
 	bool leaving;
 	size_t i;
@@ -608,7 +611,10 @@ static bool try_admit_local_node(void)
 	return true;
 }
 
-/* Return the ID of the node that most likely causes the broken links, or 0 if none is broken. */
+/*
+ * Return the ID of the node that is the likely cause of the broken links, or 0 if no link is
+ * broken.
+ */
 static uint32_t find_link_fault_suspect(void)
 {
 	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
@@ -644,7 +650,7 @@ static uint32_t find_node_without_daemon(void)
 		else if (now_ms() - absent[i].since_ms >= ABSENT_MS &&
 			 evict_find_cluster_members(&absent[i], 1))
 			return absent[i].nodeid;
-	/* The daemon may have exited before this node joined the health group. */
+	/* A peer's vcs-dlmd may also have exited before this node joined the health group. */
 	return disk_check_get_absent_node();
 }
 
@@ -795,8 +801,9 @@ static void run_health_check(void)
 	local_report = own;
 	publish_stall_cause();
 	/*
-	 * Send a report if the local state has changed. Also resend a report of an expired link or
-	 * deadlock, because the eviction may have been skipped last time to preserve quorum.
+	 * Send a report if the local state has changed. Also repeat the report if a broken link or
+	 * a deadlock has lasted long enough for an eviction, because the eviction may have been
+	 * skipped last time to preserve quorum.
 	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_get_timeout_ms()))
@@ -831,7 +838,7 @@ static int poll_timeout_ms(void)
 		return next_check_ms > now ? next_check_ms - now : 0;
 	if (dlm_is_shutting_down())
 		return CHECK_MS;
-	/* Block indefinitely if only a group callback or a new mount can create work. */
+	/* Use no timeout if there is nothing to do until the next group callback or mount. */
 	if (!listener)
 		return should_join ? RETRY_MS : -1;
 	if (phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS || phase == PHASE_WAIT_FINISH)
@@ -863,7 +870,7 @@ static bool run_periodic_work(void)
 		run_health_check();
 		next_check_ms = now_ms() + CHECK_MS;
 	}
-	/* The health check processes group events, so a recovery may have begun. */
+	/* A recovery may have begun during run_health_check(), which processes group events. */
 	if (phase != PHASE_RUNNING)
 		return false;
 	if (reports_changed)
@@ -953,7 +960,7 @@ void health_group_save_or_restore(struct handover *h)
 		set_join_status(0);
 }
 
-/* Let TCP detect network paths that silently drop full-size packets. */
+/* Enable TCP's MTU probing, which detects paths that silently drop full-size packets. */
 static void enable_mtu_probing(void)
 {
 	static const char dir[] = "/proc/sys/net/ipv4", file[] = "tcp_mtu_probing";

@@ -37,7 +37,7 @@
  * logs each failed write, and all writes fail after a storage fence.
  */
 #define RETRY_MS	10000
-/* Each filesystem needs its own cluster group, so this equals the core's limit on groups. */
+/* Equal to the core's limit on groups, because each filesystem needs its own group. */
 #define DISKS_MAX	128
 
 /* An element of disks[] is free if @is_mounted and @has_thread are both false. */
@@ -106,7 +106,10 @@ static bool heartbeat_sleep(const struct heartbeat_disk *entry, unsigned int ms)
 	return proceed;
 }
 
-/* Open a filesystem's disk. Fails after an unmount, as the device number may have been reused. */
+/*
+ * Open a filesystem's disk. Fails if the filesystem has been unmounted, because the device number
+ * may then belong to another disk.
+ */
 static bool open_mounted_disk(struct disk *disk, const char *ls_name)
 {
 	dev_t device = gfs2_get_device(cluster, ls_name);

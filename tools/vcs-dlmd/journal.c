@@ -313,7 +313,7 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 	if (msg->jid >= 0 && msg->jid < LAYOUT_JOURNALS_MAX)
 		orphans->used |= 1ull << msg->jid;
 	/*
-	 * Exit if a node failed while the local GFS2 was replaying that node's journal. If the
+	 * Exit if the local GFS2 was replaying a node's journal when that node failed. If the
 	 * daemon continued, the DLM would release that node's locks before the replay is complete.
 	 */
 	if (!orphans->nr_unreported && replaying & ~orphans->used)

@@ -39,7 +39,7 @@ struct journal {
 	uint64_t recovery_seq;
 	bool mount_blocked;		/* MSG_WAITING_FOR_ALL must still be sent */
 	bool has_waiters;		/* other members are waiting for MSG_ALL_REPLAYED */
-	bool recovered;			/* the local GFS2 has seen all journals replayed */
+	bool recovered;			/* the local GFS2 found all journals replayed */
 	bool all_replayed;		/* a member has sent MSG_ALL_REPLAYED */
 };
 
@@ -95,12 +95,12 @@ enum replay_result {
  * than journals. A member that has seen more members than journals sends MSG_EXCESS_MEMBERS in
  * every recovery. All members then act as if the DLM did not know the journal IDs.
  *
- * A member whose replay has failed sends that result, which asks the other members to replay. Every
- * member then tries once and sends its own result, even if it has already started its DLM.
- * Replaying after the local DLM has started is safe, because the requester holds up the DLM's
- * recovery: it keeps its own DLM stopped until it has all results. If the replay has failed on all
- * members, those whose DLM is still stopped retry periodically, and send a new result once a retry
- * succeeds.
+ * If a member's replay fails, the member sends that result to the group, and thereby asks the other
+ * members to replay. Every member then tries once and sends its own result, even if it has already
+ * started its DLM. Replaying after the local DLM has started is safe, because the requester holds
+ * up the DLM's recovery: it keeps its own DLM stopped until it has all results. If the replay has
+ * failed on all members, those whose DLM is still stopped retry periodically, and send a new result
+ * once a retry succeeds.
  *
  * Each result also states whether the sender's GFS2 has resumed locking since the last node failure
  * that the DLM reported to GFS2. If locking has resumed, GFS2's control lock lists no journal that
@@ -110,8 +110,8 @@ struct orphans {
 	const char *cluster;
 	const char *ls_name;
 	struct vcs_listener *listener;
-	unsigned int journals;	/* minimum number of journals that GFS2 knows of; 0 if unknown */
-	bool seen_excess;	/* there have been more members than @journals */
+	unsigned int journals;	/* GFS2 knows of at least this many journals; 0 if unknown */
+	bool seen_excess;	/* the member count has exceeded @journals at some time */
 	bool seen_failure;	/* some member has failed since this node joined */
 	enum replay_need need;
 	/* The fields below are reset for each recovery. */
@@ -125,7 +125,7 @@ struct orphans {
 	const char *error;	/* a string constant; valid if @result is REPLAY_FAILED */
 	uint64_t retry_at_ms;	/* valid if @result is REPLAY_FAILED */
 	bool has_resumed;	/* the local GFS2 had resumed locking when this recovery began */
-	bool results_requested;	/* some member needs the results of all members */
+	bool results_requested;	/* some member has asked all members for a replay result */
 	bool result_sent;
 	size_t nr_missing_results;
 	bool any_succeeded;	/* some member has reported REPLAY_SUCCEEDED */
@@ -151,7 +151,10 @@ void orphans_replay(struct orphans *orphans);
  * some members have not reported their result yet, or no member has succeeded.
  */
 bool orphans_need_peer_replay(const struct orphans *orphans);
-/* Return true if all replay results have arrived, and GFS2 has resumed locking on any member. */
+/*
+ * Return true if all replay results have arrived, and at least one member's GFS2 has resumed
+ * locking.
+ */
 bool orphans_gfs2_resumed_on_any_node(const struct orphans *orphans);
 /*
  * Ask all members to replay the orphaned journals. The caller must keep the DLM stopped while

@@ -102,8 +102,8 @@ static int dump_conns(const struct link *links, size_t nr_links)
 }
 
 /*
- * Return true if a connection on @link is stalled, or if the peer is in a local lockspace but the
- * DLM is known to have no connection on which to send to that peer.
+ * Return true if a connection on @link is stalled. Also return true if the peer is in a local
+ * lockspace and the DLM is known to have no connection for sending to that peer.
  */
 static bool link_is_stalled_or_unconnected(const struct link *link, int nr_conns)
 {
@@ -199,8 +199,8 @@ static void link_update_fault_state(struct link *link, const char *reason)
 		link->last_ms = now;
 	link->fault_is_current = reason;
 	/*
-	 * If the network is healthy, a connection reset may repair the link. Do not let the
-	 * eviction timeout run until that reset has been tried.
+	 * If the network is healthy, a connection reset may repair the link. Start the eviction
+	 * timeout only after that reset has been tried.
 	 */
 	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
 		link->since_ms = link->last_ms;
@@ -253,7 +253,10 @@ void links_update_fault_state(struct link *links, size_t nr, size_t local, bool 
 		if (link == &links[local] || link->addr_is_stale)
 			continue;
 		link->zero_window = false;
-		/* A firewall that drops only new connections does not delay the DLM. */
+		/*
+		 * A failed probe is harmless while the DLM has a working connection: a firewall may
+		 * drop only new connections.
+		 */
 		if (link->reach == REACH_NONE && !link_has_working_conn(link, nr_conns))
 			reason = link_describe_probe_error(link);
 		else
@@ -261,8 +264,9 @@ void links_update_fault_state(struct link *links, size_t nr, size_t local, bool 
 		link->delayed_by_loss = severe &&
 					(reason || link_is_retransmitting(link, nr_conns));
 		/*
-		 * Packet loss stalls one connection after another, and the delays add up. So treat
-		 * every link with severe loss as broken while any such link delays the DLM.
+		 * Packet loss stalls one connection after another, and the delays add up. So while
+		 * severe loss on any link delays the DLM, treat all links with severe loss as
+		 * broken.
 		 */
 		link_update_fault_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?
 					      link_describe_probe_error(link) : reason);

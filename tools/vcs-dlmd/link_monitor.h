@@ -42,7 +42,10 @@ static inline bool link_token_is_claimed(const struct reset_token *token, uint64
 	return token->state != TOKEN_NONE;
 }
 
-/* Update the token after a health report. @own and @other: this node or the peer claims it. */
+/*
+ * Update the token after a health report. @own is true if this node claims the token, and @other is
+ * true if the peer claims it.
+ */
 static inline void link_token_update(struct reset_token *token, bool own, bool other)
 {
 	if (token->state == TOKEN_REQUESTED && own && !other)
@@ -81,7 +84,7 @@ struct link {
 	uint64_t since_ms;		/* when the fault was first seen */
 	uint64_t last_ms;		/* when the fault was last seen */
 	bool is_needed;			/* the peer is a member of a local lockspace */
-	/* The DLM has the address of an earlier incarnation, so the link is not monitored. */
+	/* The DLM still has the address of the peer's earlier incarnation; not monitored. */
 	bool addr_is_stale;
 	unsigned int missed;		/* consecutive checks that found no connection */
 	struct reset_token token;

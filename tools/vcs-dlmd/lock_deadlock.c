@@ -14,7 +14,7 @@
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static int kmsg_fd = -1;
 static struct {
-	uint64_t next_seq;	/* skips the records already parsed before a reload */
+	uint64_t next_seq;	/* first record not yet parsed; kept across a reload */
 	bool deadlock;
 } seen;
 

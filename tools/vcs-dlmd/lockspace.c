@@ -110,7 +110,7 @@ static void *ls_thread(void *arg)
 	heartbeat_remove_disk(ls->name);
 	/*
 	 * Once event_done is written, a new mount may reuse the name. Hold the lock until @ls is
-	 * unlinked, or lockspace_join() would find @ls and ignore that mount.
+	 * unlinked. Otherwise, lockspace_join() would find @ls and ignore that mount.
 	 */
 	pthread_mutex_lock(&lockspaces_lock);
 	vanished = !err && !ls->leave_requested;
@@ -329,7 +329,10 @@ enum stall lockspaces_get_stall(void)
 	return worst;
 }
 
-/* Join only a lockspace that was never started. Any other lockspace may be unmounting. */
+/*
+ * Join only a lockspace that was never started. One that was started may be in the middle of an
+ * unmount.
+ */
 static void join_lockspace_if_new(const char *name, void *arg)
 {
 	(void)arg;

@@ -36,7 +36,10 @@ bool lockspaces_need_node_addr(uint64_t incarnation);
  * running or stopped. Also returns true for a departed member that the DLM may still list.
  */
 bool node_is_in_any_dlm_member_list(uint64_t incarnation);
-/* Like node_is_in_any_dlm_member_list(), but ignore departed members that a stopped DLM lists. */
+/*
+ * Like node_is_in_any_dlm_member_list(), but returns false for a member that has departed, even if
+ * a stopped DLM still lists that member.
+ */
 bool node_is_in_any_lockspace_group(uint64_t incarnation);
 /*
  * For each lockspace whose thread is replaying journals, report to the core that the lockspace is

@@ -35,9 +35,9 @@ struct saved_change {
 enum ls_state {
 	LS_WAIT_START,		/* new, stopped, or just handed over */
 	LS_PREPARING,		/* replaying orphaned journals and updating node addresses */
-	LS_RECOVERING,		/* the DLM is started and recovers its locks */
+	LS_RECOVERING,		/* the DLM has been started, and is recovering its locks */
 	LS_WAIT_FINISH,		/* locally recovered; waiting for the other members */
-	LS_WAIT_JOURNALS,	/* GFS2 blocks its locks until the journals are replayed */
+	LS_WAIT_JOURNALS,	/* GFS2 blocks locking until the journals are replayed */
 	LS_THAW_PENDING,	/* GFS2 is unblocked; gfs2_thaw_glocks() follows shortly */
 	LS_RUNNING,
 };
@@ -97,16 +97,16 @@ struct lockspace {
 	/* GFS2 has not resumed locking since the DLM last reported a node failure */
 	bool replay_pending;
 	/*
-	 * GFS2 has seen all journals replayed since the last failure. This flag is stricter than
-	 * !@replay_pending: the flag stays false if the mount is incomplete or has withdrawn,
-	 * because GFS2 can then be unblocked although a journal is still dirty.
+	 * Since the last node failure, GFS2 has found that all journals are replayed. This flag is
+	 * stricter than !@replay_pending: the flag stays false if the mount is incomplete or has
+	 * withdrawn, because GFS2 can then be unblocked although a journal is still dirty.
 	 */
 	bool has_resumed;
 	/* GFS2 may skip a journal replay in this recovery; see ls_check_control_lock_loss() */
 	bool may_forget_journal;
 	bool will_miss_failure;		/* the DLM will not report a failed member to GFS2 */
 	enum unblock_state unblock;
-	bool wait_reported;		/* the core was told that we wait for "journals" */
+	bool wait_reported;		/* the wait cause "journals" was reported to the core */
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t started_ms;		/* when the latest recovery started */

@@ -20,7 +20,7 @@
 
 #define POLL_MAX_MS	400
 #define POLL_AGE_RATIO	32		/* see ls_recovery_poll_limit_ms() */
-#define SLOW_MOUNT_MS	5000		/* log a wait for admission that lasts this long */
+#define SLOW_MOUNT_MS	5000		/* log if admission takes this long */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 
 static void ls_set_thread_idle(struct lockspace *ls, bool waiting)
@@ -253,8 +253,9 @@ static void ls_leave(struct lockspace *ls)
 }
 
 /*
- * Return true if this node may leave the lockspace now. A withdrawing node that has peers and
- * cannot leave as a failed member first asks the other members to replay its journal.
+ * Return true if this node may leave the lockspace now. If the filesystem is withdrawing, other
+ * members exist, and this node cannot leave as a failed member, first ask the other members to
+ * replay the local journal.
  */
 static bool ls_prepare_to_leave(struct lockspace *ls)
 {

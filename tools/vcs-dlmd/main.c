@@ -120,7 +120,10 @@ static void process_signals(int fd)
 		if (info.ssi_signo == SIGHUP) {
 			handover_requested = true;
 			exit_requested = false;
-			/* Resend READY=1 now, because a hung disk can postpone the handover. */
+			/*
+			 * Resend READY=1 without waiting for the handover, which a hung disk can
+			 * delay.
+			 */
 			ready = false;
 			continue;
 		}
@@ -249,7 +252,7 @@ static void main_loop(int signals)
 
 /*
  * Take the lock on /dev/dlm_plock that keeps a second daemon from running. Returns the PID of the
- * lock's holder, or -1 after logging an error.
+ * process that holds the lock (this process or a running daemon), or -1 after logging an error.
  */
 static pid_t take_instance_lock(bool handed_over)
 {

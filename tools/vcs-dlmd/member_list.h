@@ -26,9 +26,9 @@ bool members_contain(const struct vcs_group_member *members, size_t nr, uint64_t
 bool member_list_contains(const struct member_list *list, uint64_t incarnation);
 bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation);
 bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnation);
-/* Count the members of @list that stay in @change, excluding any that have left and rejoined. */
+/* Count the members of @list that are also in @change, except those that have left and rejoined. */
 size_t member_list_count_survivors(const struct member_list *list, const struct vcs_change *change);
-/* Record that the DLM is started with the members of @change. Fails if @list->departed is full. */
+/* Record a start of the DLM with the members of @change. Fails if @list->departed is full. */
 bool member_list_record_dlm_start(struct member_list *list, const struct vcs_change *change,
 				  bool has_journals);
 

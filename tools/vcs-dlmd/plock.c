@@ -206,7 +206,7 @@ static bool lock_set_unlock(struct lock_set *set, const struct dlm_plock_info *r
 	return true;
 }
 
-/* Merge into @lock the lock at the adjacent @byte, if both have the same owner and mode. */
+/* Merge @lock with the lock that covers the adjacent @byte, if owner and mode are the same. */
 static void lock_set_coalesce(struct lock_set *set, struct dlm_plock_info *lock, uint64_t byte)
 {
 	struct dlm_plock_info next = *lock;

@@ -357,8 +357,9 @@ static size_t count_local_plocks_locked(const struct plock_sync *ps)
 }
 
 /*
- * Kill a process that has split a lock by a partial unlock, if the process's user is far over the
- * lock limit. Refusing the unlock is not possible, because the kernel has already applied it.
+ * A partial unlock can split one lock into two. Kill the process that sent the unlock if its user
+ * is far over the lock limit. The unlock cannot be refused, because the kernel has already applied
+ * it.
  */
 static void kill_if_over_split_limit_locked(const struct plock_sync *ps,
 					    const struct dlm_plock_info *info)
@@ -734,9 +735,9 @@ static bool send_requests_locked(struct plock_sync *ps)
 
 		info.nodeid = ps->local;
 		/*
-		 * If the request exceeds a lock limit, send a GET, which changes no lock. Failing
-		 * the request only when that GET is delivered keeps the replies to the kernel in
-		 * order.
+		 * If the request exceeds a lock limit, send a GET instead, which changes no lock.
+		 * The request fails when that GET is delivered, so the replies to the kernel stay
+		 * in order.
 		 */
 		if (request->refused)
 			info.optype = DLM_PLOCK_OP_GET;

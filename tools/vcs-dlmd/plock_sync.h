@@ -58,7 +58,7 @@ struct accounts {
 struct account {
 	__u64 id;		/* lock owner or UID */
 	ssize_t nr;
-	struct account *user;	/* in an owner's account: the account of its user */
+	struct account *user;	/* if @id is a lock owner, the account of that owner's UID */
 };
 
 #define KILL_RECORDS_MAX	256	/* ring buffer size; the oldest record is overwritten */

@@ -66,8 +66,8 @@ void ls_stop(struct lockspace *ls)
 
 /*
  * Stop the lockspace. If the daemon has unblocked GFS2, block GFS2 again explicitly (safety.rst,
- * S9). Stopping the DLM blocks GFS2 only if the DLM had resumed locking, and the DLM may not do so
- * until some time after the recovery has finished.
+ * S9). Stopping the DLM blocks GFS2 only if the DLM had resumed locking, and the DLM may resume
+ * locking only some time after the recovery has finished.
  */
 static void on_stop(struct vcs_listener *listener, void *arg)
 {
@@ -104,11 +104,12 @@ static bool ls_remove_failed_node_addrs(const struct lockspace *ls)
  * Make sure that the journals of failed members will be replayed. Returns false if @ls must wait
  * for the removal of a failed node's address.
  *
- * The DLM reports a failure only after the node's address has been removed, and all lockspaces
- * share that address. If another lockspace has lost the node's journal ID, the address stays until
- * that lockspace has replayed its journals. @ls can proceed without the failure report if the
- * daemon replays the journals of @ls (safety.rst, S8), or if @ls belongs to lvmlockd. An lvmlockd
- * lockspace is recognized by its name, because the kernel does not show who uses a lockspace.
+ * The DLM reports a node's failure to GFS2 only after the node's address has been removed, and all
+ * lockspaces share that address. If another lockspace has lost the node's journal ID, the address
+ * cannot be removed until the journals of that lockspace have been replayed. @ls need not wait for
+ * the DLM's report if the daemon replays the journals of @ls (safety.rst, S8), or if @ls belongs to
+ * lvmlockd. An lvmlockd lockspace is recognized by its name, because the kernel does not show who
+ * uses a lockspace.
  */
 static bool ls_prepare_journal_recovery(struct lockspace *ls)
 {
@@ -219,8 +220,9 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	}
 	ls->orphans.need = REPLAY_NOT_NEEDED;
 	/*
-	 * Wait for a replay that the local GFS2 has in progress. It is enough to check after the
-	 * daemon's own replay, because any replay that GFS2 begins later finds a clean journal.
+	 * If the local GFS2 is replaying a journal, wait for it to finish. The check is needed only
+	 * for replays that began before the daemon's own replay ended: any later replay finds a
+	 * clean journal.
 	 */
 	if (ls->may_forget_journal && replay_is_in_progress(&ls->replay_worker))
 		return;
@@ -333,7 +335,7 @@ static void on_finish(struct vcs_listener *listener, void *arg)
 	(void)listener;
 	ls_set_status_query_deadline(ls);
 	plock_sync_finish_recovery(&ls->plocks);
-	ls->journal.nr_requests = 0;	/* replay requests sent in a recovery were not delivered */
+	ls->journal.nr_requests = 0;	/* requests sent during the recovery were dropped */
 	ls->poll_ms = RETRY_MS;
 	ls->journal.mount_blocked = ls->unblock != UNBLOCK_NEEDED &&
 				    gfs2_mount_is_blocked(ls->cluster, ls->name);
@@ -384,7 +386,7 @@ static void on_ended(struct vcs_listener *listener, int error, void *arg)
 	struct lockspace *ls = arg;
 
 	if (error == -ECONNABORTED) {
-		/* Only log the eviction: the core reboots this node to stop GFS2 from writing. */
+		/* Nothing to do but log: the core reboots this node to stop GFS2 from writing. */
 		log_text(LOG_ERR, "%s: this node has been evicted", ls->name);
 	} else if (error) {
 		ls_report_rejection(ls, error == -EINVAL, vcs_listener_error(listener)->text);
@@ -468,9 +470,9 @@ static void ls_sample_replay_progress(struct lockspace *ls, const struct disk_ac
 
 	/*
 	 * Search /proc for a journal replay only during a freeze, because the search would slow
-	 * down an ordinary recovery. Also skip the search once GFS2 is unblocked. Any replay found
-	 * then belongs to another filesystem, and is no sign of progress: a freeze that spins in
-	 * the kernel may be blocking that replay.
+	 * down an ordinary recovery. Also skip the search once GFS2 is unblocked. Any replay that
+	 * is still running belongs to another filesystem, and does not indicate progress: a freeze
+	 * that spins in the kernel may be blocking that replay.
 	 */
 	if ((sample.freezing || ls->monitor.freeze_seen) && !ls_gfs2_is_unblocked(ls)) {
 		sample.replaying = replay_is_in_progress(&ls->replay_worker);
@@ -494,7 +496,9 @@ static void ls_update_replay_stall(struct lockspace *ls)
 	struct disk_activity disk;
 	enum stall stall;
 
-	/* Skip a disk without I/O statistics, or a working replay would look stalled. */
+	/*
+	 * Skip a disk that has no I/O statistics, because even an active replay would look stalled.
+	 */
 	if (may_stall && gfs2_is_ready_to_replay(ls->cluster, ls->name) &&
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed)
 		ls_sample_replay_progress(ls, &disk);

@@ -2,9 +2,10 @@
 /*
  * Detection of a journal replay that the local GFS2 has in progress.
  *
- * sysfs and uevents do not distinguish a replay that has read its journal from one that waits for
- * the journal's lock, and thus for the DLM to be started. The kernel log shows the difference, but
- * can lose messages. So the daemon inspects the kernel threads that run GFS2's recovery work.
+ * A replay may already have read its journal, or may still be waiting for the journal's lock, and
+ * thus for the DLM to be started. sysfs and uevents do not distinguish these two states. The kernel
+ * log shows the difference, but can lose messages. So the daemon inspects the kernel threads that
+ * run GFS2's recovery work.
  */
 #ifndef DLMD_REPLAY_MONITOR_H
 #define DLMD_REPLAY_MONITOR_H
@@ -16,8 +17,9 @@
 bool replay_monitor_is_usable(void);
 /*
  * Return true if GFS2 is recovering a journal of any filesystem and is not waiting for a glock, or
- * if such a recovery cannot be ruled out. *@worker is 0 or the thread that the last call has found;
- * checking that thread first avoids repeated scans of all processes during a slow replay.
+ * if such a recovery cannot be ruled out. *@worker holds the PID of the thread that the previous
+ * call found, or 0. Checking that thread first avoids repeated scans of all processes during a slow
+ * replay.
  */
 bool replay_is_in_progress(pid_t *worker);
 /*

@@ -8,8 +8,8 @@ unsigned int replay_delay_ms(const struct vcs_change *change, uint32_t ls_id,
 	if (!change->nr_failed)
 		return 0;
 	/*
-	 * Delay a read-only mount the longest. If it locked the journal first, the other nodes
-	 * would have to retry a second later.
+	 * A read-only mount cannot replay, so it gets the longest delay. If it locked the journal
+	 * first, the other nodes would have to retry a second later.
 	 */
 	if (!can_replay)
 		return 2 * REPLAY_STEP_MS;

@@ -33,8 +33,9 @@ static void track_unlocked_gfs2_logs(struct stall_monitor *monitor,
 void stall_reset_on_uevent(struct stall_monitor *monitor, bool replayed)
 {
 	/*
-	 * A skipped journal is no sign of progress while a replay waits for a freeze: even a
-	 * deadlocked node keeps retrying the journals that other nodes have locked.
+	 * While a replay waits for a freeze, a uevent for a skipped journal does not indicate
+	 * progress: even a deadlocked node keeps retrying the journals that other nodes have
+	 * locked.
 	 */
 	if (replayed || !replay_waits_for_freeze(monitor))
 		*monitor = (struct stall_monitor){ .freeze_seen = monitor->freeze_seen };
@@ -54,7 +55,10 @@ void stall_add_sample(struct stall_monitor *monitor, const struct stall_sample *
 	monitor->busy += !monitor->freeze_seen || sample->in_flight ||
 			 (sample->replaying && !replay_waits_for_freeze(monitor));
 
-	/* Treat a mostly idle disk as a deadlock: reads and freeze retries still cause some I/O. */
+	/*
+	 * Report a deadlock if the disk is mostly idle. Even in a deadlock, reads and freeze
+	 * retries cause some I/O.
+	 */
 	if (now - monitor->window_ms >= STALL_WINDOW_MS) {
 		bool mostly_idle = 2 * monitor->busy < monitor->samples;
 

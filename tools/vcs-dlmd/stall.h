@@ -19,7 +19,7 @@
 
 #define STALL_WINDOW_MS	3000
 
-/* Why a node stalls a filesystem, in ascending order of severity. */
+/* The ways in which a node can stall a filesystem, in ascending order of severity. */
 enum stall {
 	STALL_NONE,
 	STALL_NO_REPLAY,	/* the daemon's replay failed, and GFS2 may skip the journal */
@@ -61,8 +61,8 @@ struct stall_monitor {
 void stall_reset_on_uevent(struct stall_monitor *monitor, bool replayed);
 void stall_add_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
 /*
- * Return true if GFS2's once-a-second uevent is late during a freeze. The caller must then sample
- * the disk's activity more often.
+ * Return true if, during a freeze, the recovery uevent that GFS2 normally sends every second is
+ * overdue. The caller must then sample the disk's activity more often.
  */
 bool stall_freeze_deadlock_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 

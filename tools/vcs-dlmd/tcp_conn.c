@@ -114,8 +114,8 @@ static bool conn_list_has_peer(const struct conn_list *list, const struct sockad
 }
 
 /*
- * Return true if the socket is not owned by root, and so is not a DLM socket. Any user could open a
- * connection with the DLM's port at one end and let it stall.
+ * Return true if the socket is not owned by root, and so is not a DLM socket. Without this check,
+ * any user could fake a stalled DLM connection by opening a connection to or from the DLM's port.
  */
 static bool socket_is_non_root(const struct inet_diag_msg *info)
 {
@@ -135,8 +135,8 @@ static int parse_conn_reply(struct nl_msg *message, void *arg)
 
 	/*
 	 * Skip connections with hosts that are not peers. Any host can use the DLM's port as its
-	 * source port, for example to connect to sshd. A connection that has not been accepted yet
-	 * has no inode, and its owner is unknown.
+	 * source port, for example to connect to sshd. Also skip connections that have not been
+	 * accepted yet (they have no inode), because their owner is unknown.
 	 */
 	conn_set_peer_addr(&conn, info);
 	if (!conn_list_has_peer(list, &conn.peer) || socket_is_non_root(info) || !info->idiag_inode)

@@ -45,10 +45,10 @@ void tcp_abort_connects(const struct sockaddr_storage *peer);
 /* Return true if the DLM is connected to @peer, or if the query fails. Thread-safe. */
 bool tcp_may_be_connected(const struct sockaddr_storage *peer);
 /*
- * Make the DLMs of @peers connect to the local DLM at @from; takes one second. In Linux 6.1, a DLM
- * stops reconnecting after a brief loss of its route to a node. The DLM retries only when a
- * connection from that node breaks, so this function opens a connection and resets it. Call only
- * for peers that have no other connection with the local node.
+ * Make the DLMs of @peers connect to the local DLM at @from. The call takes one second. In Linux
+ * 6.1, a DLM stops reconnecting after a brief loss of its route to a node. The DLM retries only
+ * when a connection from that node breaks, so this function opens a connection and resets it. Call
+ * only for peers that have no other connection with the local node.
  */
 void tcp_trigger_reconnect(const struct sockaddr_storage *from,
 			   const struct sockaddr_storage *peers, size_t nr);

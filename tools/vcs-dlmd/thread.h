@@ -21,8 +21,8 @@ void disk_io_begin(void);
 void disk_io_end(void);
 /*
  * Prevent the I/O of disk threads until disk_io_resume(). Returns false if I/O is in progress. The
- * handover must then wait: exec() would block on that I/O, so a hung disk would hang the whole
- * daemon.
+ * handover must then be postponed, because exec() would wait for that I/O, and a hung disk would
+ * hang the whole daemon.
  */
 bool disk_io_try_pause(void);
 void disk_io_resume(void);

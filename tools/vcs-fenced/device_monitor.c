@@ -147,7 +147,10 @@ static void power_status_recheck_done(void *arg, const struct agent_result *resu
 {
 	(void)arg;
 	monitor.agent = NULL;
-	/* If the device now reports "on", trust it again: the node may just have booted. */
+	/*
+	 * If the device now reports "on", trust it again: the node may have booted only after the
+	 * first query.
+	 */
 	if (fence_result_from_status(result) == VCS_FENCE_FAILED) {
 		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
 	} else {
@@ -202,7 +205,8 @@ static void start_packet_capture(struct watch *timer)
 
 /*
  * Handles the result of the agent's "monitor" action, which runs after "status" has exited with 2
- * ("off"). If "monitor" exits with 2 too, the agent uses that code for errors, so ignore the "off".
+ * ("off"). If "monitor" also exits with 2, this agent uses exit code 2 for errors, so the "off"
+ * status is ignored.
  */
 static void monitor_action_done(void *arg, const struct agent_result *result)
 {

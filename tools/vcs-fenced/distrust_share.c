@@ -171,7 +171,9 @@ static void publish_distrust_record(struct fenced *f, const char *cluster, uint3
 {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 
-	/* A witness must not join the group: if a group member fails, it has to be fenced. */
+	/*
+	 * A witness cannot be fenced, so it must not join: a failed group member has to be fenced.
+	 */
 	if (local_node_is_witness(f, cluster))
 		return;
 	snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s%s", nodeid,

@@ -100,14 +100,20 @@ bool local_node_is_witness(const struct fenced *f, const char *cluster);
 /* Publishes the distrust records for the devices of node @nodeid to the other members. */
 void distrust_publish_for_node(struct fenced *f, const char *cluster, uint32_t nodeid);
 /*
- * Publishes all stored distrust records, even for nodes that are not members, such as a node whose
- * fence test has failed. A fence test on another host can clear only the records which that host
- * has received.
+ * Publishes all stored distrust records, including those for nodes that are not members, such as a
+ * node whose fence test has failed. This is needed because a host that runs a fence test can clear
+ * only the records that it has received.
  */
 void distrust_publish_all_records(struct fenced *f);
-/* Imports distrust records from other nodes, and publishes the records of nodes being fenced. */
+/*
+ * Imports distrust records from other nodes, and publishes the records for the devices of any node
+ * that is waiting to be fenced.
+ */
 void distrust_sync_with_peers(struct fenced *f, const char *cluster);
-/* Call every second. Runs distrust_sync_with_peers() per cluster, and ends old announcements. */
+/*
+ * Call every second. Runs distrust_sync_with_peers() for each cluster, and stops publishing the
+ * records whose announcement has expired.
+ */
 void distrust_share_poll(struct fenced *f);
 void distrust_share_stop(void);
 

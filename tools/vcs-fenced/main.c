@@ -178,7 +178,7 @@ static void add_test_targets_from_dir(struct test_targets *list)
 	globfree(&files);
 }
 
-/* Warns if a node without a [node N] section could not be fenced by the [default] device. */
+/* Warns if the [default] device would be unable to fence a node that has no [node N] section. */
 static void warn_if_default_cannot_fence(const struct config *config)
 {
 	struct target *target = config_build_target(config, NULL, 0);

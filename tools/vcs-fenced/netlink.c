@@ -246,7 +246,7 @@ static bool fence_request_is_pending(void *arg, const struct vcs_fence_request *
 
 static void fence_op_cancel(struct fence_op *op)
 {
-	/* Do not cancel a job that has a result, because the job is only restoring power. */
+	/* Do not cancel a job that has a result: all it has left to do is restore power. */
 	if (op->has_result)
 		return;
 	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced; killing its agent",

@@ -116,7 +116,7 @@ static bool check_disk_sources(const struct shared_mounts *shared, xmlDoc *doc, 
 	return i ? all_shared : set_error(error, "the guest has no disk: add a disk image on GFS2");
 }
 
-/* Rejects guests that use a TPM of the host, or whose writable disks are all shareable. */
+/* Rejects a guest if it uses the host's TPM, or if all its writable disks are shareable. */
 static bool check_devices_can_fail_over(xmlDoc *doc, char *error)
 {
 	char *tpm = xml_string(doc, HOST_TPM);
@@ -213,7 +213,7 @@ static xmlNode *find_matching_disk(xmlDoc *doc, xmlNode *live_disk)
 	return disk ?: find_disk_with_target(doc, live_disk);
 }
 
-/* Returns true unless the backing chain of @disk equals, or is a prefix of, that of @live_disk. */
+/* Returns true if the backing chains differ. @disk may omit the end of @live_disk's chain. */
 static bool backing_chain_differs(xmlNode *disk, xmlNode *live_disk)
 {
 	xmlNode *source;

@@ -25,7 +25,7 @@ char *xml_parse_and_query(const char *text, const char *xpath);
  * persistent definition may differ from @live.
  */
 
-/* Selects the writable disks, except transient ones, whose changes libvirt discards. */
+/* XPath for the writable disks. Transient disks are omitted: libvirt discards their changes. */
 #define WRITABLE_DISKS	"/domain/devices/disk[not(readonly | transient)][source]"
 /* In a guest file, this attribute marks the writable disks that QEMU had open. */
 #define OPEN_MARK	"vcs-open"

@@ -100,7 +100,10 @@ static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state
 	guest->seq++;
 }
 
-/* Called when QEMU on @guest->host has exited. The migration peer, if any, becomes the new host. */
+/*
+ * Makes the migration peer, if any, the guest's host. Called when QEMU on @guest->host has exited,
+ * or that host has left or failed.
+ */
 static void guest_pass_to_migration_peer(struct guest *guest, enum move_reason reason,
 					 uint64_t time)
 {
@@ -172,15 +175,16 @@ static bool apply_guest_start(struct guest *guest, uint32_t nodeid, uint64_t tim
 	if (!guest_may_start(guest, nodeid))
 		return false;
 	/*
-	 * A guest that has exceeded RESTARTS_MAX can only be started manually. Such a start resets
-	 * the crash count.
+	 * A guest that has crashed more than RESTARTS_MAX times is not restarted automatically. So
+	 * this is a manual start, which resets the crash count.
 	 */
 	if (guest->crashes > RESTARTS_MAX)
 		guest->crashes = 0;
 	guest->reserved = true;
 	/*
-	 * In GUEST_MIGRATING, this start may be a migration back from a peer that has since left.
-	 * libvirt may then lack a persistent definition, so enter GUEST_INCOMING to create one.
+	 * In GUEST_MIGRATING, the guest may be migrating back from a peer that has since left. The
+	 * local libvirt may then have no persistent definition of the guest, so enter
+	 * GUEST_INCOMING, in which the host defines the guest.
 	 */
 	guest_set_state(guest, nodeid,
 			guest->state == GUEST_MIGRATING ? GUEST_INCOMING : GUEST_RUNNING, time);
@@ -212,7 +216,7 @@ static void apply_qemu_exit(struct guest *guest, enum domain_state exit_state, u
 
 	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING) {
 		guest->want_running = false;
-		/* Reset @reason, or users could mistake it for the cause of the shutdown. */
+		/* Reset @reason, so that users do not mistake it for the cause of the shutdown. */
 		guest->reason = MOVE_DISCOVERED;
 		guest->from = guest->host;
 	}
@@ -228,7 +232,7 @@ static void apply_qemu_exit(struct guest *guest, enum domain_state exit_state, u
 	 */
 	if (exit_state == DOMAIN_MIGRATED && old_state != GUEST_MIGRATING)
 		guest->want_running = false;
-	/* Outside a migration, a missing domain was undefined by the administrator. */
+	/* If the domain disappears outside a migration, an administrator has undefined it. */
 	if (exit_state == DOMAIN_ABSENT &&
 	    (old_state == GUEST_STOPPED || old_state == GUEST_RUNNING))
 		guest->removed = true;
@@ -259,7 +263,10 @@ static void apply_domain_state_msg(struct guest_list *list, struct guest *guest,
 		guest->memory_mib = msg->guest.memory_mib;
 		guest->direct_io = !!msg->guest.direct_io;
 		guest->paused = !!msg->guest.paused;
-		/* The guest file is current again, so retry the hosts on which the start failed. */
+		/*
+		 * The guest file is current again, so allow another start on the hosts that failed
+		 * to start the guest.
+		 */
 		if (guest->unsaved && !msg->guest.unsaved)
 			guest->failed_on = 0;
 		guest->unsaved = msg->guest.unsaved;
@@ -482,7 +489,7 @@ static void assign_host_to_inactive_guest(struct guest_list *list, int64_t *free
 	if (guest->host && reason == MOVE_NO_MEMORY)
 		return;
 	host = pick_best_host(list, free_mib, guest, guest->failed_on, INT64_MIN);
-	/* Move a stopped guest that is already defined only if its host is draining. */
+	/* A guest in GUEST_STOPPED moves to another host only if its current host is draining. */
 	if (guest->state != GUEST_STOPPED || (host && reason == MOVE_DRAINED))
 		guest_assign_host(list, guest, host, time);
 }

@@ -76,9 +76,9 @@ struct guest {
 	uint32_t crashes;
 	uint8_t want_running;
 	uint8_t reserved;		/* the guest's memory is reserved on @host */
-	uint8_t starting;		/* @host may start QEMU, but has not seen it running yet */
+	uint8_t starting;		/* @host is allowed to start QEMU; not yet seen running */
 	uint8_t interrupted;		/* @last_host failed while the guest was GUEST_RUNNING */
-	uint8_t direct_io;		/* a disk uses O_DIRECT, now or when the guest starts */
+	uint8_t direct_io;		/* a disk uses O_DIRECT, or will at the next start */
 	uint8_t paused;			/* paused by @host because direct I/O is unsafe */
 	uint8_t removed;		/* removal requested; @host must erase the guest file */
 };
@@ -130,7 +130,7 @@ enum guest_msg_kind {
 	GMSG_START,	/* libvirt requests permission to start the guest */
 	GMSG_CLAIM,	/* the sender runs the guest, or is about to receive it by migration */
 
-	/* The remaining messages carry libvirt's state, and are ignored if guest.seq is stale. */
+	/* The messages below report libvirt's state. They are ignored if guest.seq is stale. */
 	GMSG_RELEASE,	/* the sender is not the guest's host and does not run the guest */
 	GMSG_DEFINED,
 	GMSG_RUNNING,

@@ -63,7 +63,10 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
 
 /* claim.c: membership in DIRECT_IO_GROUP, which permits direct I/O. Main thread only. */
 
-/* After a restart, rejoins DIRECT_IO_GROUP unless it is empty. Logs and returns false on error. */
+/*
+ * Rejoins DIRECT_IO_GROUP after a daemon restart, unless the group is empty. On failure, logs an
+ * error and returns false.
+ */
 bool direct_io_group_rejoin(const char *cluster);
 /* Joins or leaves DIRECT_IO_GROUP, and updates the direct_io_* fields of @node and @node->self. */
 void direct_io_group_update(struct node *node, const char *cluster);

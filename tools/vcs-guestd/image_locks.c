@@ -122,10 +122,10 @@ enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host)
 	if (!locks.is_complete)
 		return IMAGE_LOCK_UNKNOWN;
 	/*
-	 * QEMU held no write lock, so the image was in use only if the guest was paused. The pause
-	 * lock alone does not prove that, because the daemon releases the lock some time after the
-	 * guest has resumed. If QEMU_DENY_WRITE_BYTE was locked too, the guest had already resumed
-	 * on an overlay, with this image as the backing file.
+	 * QEMU held no write lock, so the image was in use only if the guest was paused. A pause
+	 * lock alone does not prove that the guest was paused, because the daemon releases that
+	 * lock only some time after the guest has resumed. If QEMU_DENY_WRITE_BYTE was locked too,
+	 * the guest had already resumed on an overlay, with this image as the backing file.
 	 */
 	return locks.pause && !locks.deny_write ? IMAGE_LOCKED : IMAGE_UNLOCKED;
 }

@@ -140,8 +140,9 @@ static bool is_same_file(const char *a, const char *b)
 }
 
 /*
- * Returns true if any disk of domain @user has @path in its backing chain. @path is the image of
- * @written, a writable disk of another domain. Two <shareable/> disks may share an image.
+ * Returns true if the image @path is in the backing chain of any disk of the domain @user. @written
+ * is the disk through which another domain writes to @path. A disk is ignored if both that disk and
+ * @written are <shareable/>.
  */
 static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 {
@@ -255,7 +256,7 @@ static bool check_dirent_for_overlay(struct search *search, const char *path, ch
 {
 	struct stat status;
 
-	/* Skip the disks of other guests: stat() would take GFS2 locks from those guests' hosts. */
+	/* Skip other guests' disks: stat() would make their hosts give up GFS2 locks. */
 	if (path_is_in_guest_definitions(search->others, path))
 		return true;
 	search->budget--;

@@ -193,7 +193,7 @@ static bool read_definitions(struct worker *w, struct definitions *xml)
 	return xml->persistent || set_error(w->error, "out of memory");
 }
 
-/* Checks that the live definition and @next, the XML for the next start, can fail over safely. */
+/* Checks that the guest can fail over safely with its live XML and with its next XML, @next. */
 static bool check_can_fail_over(struct worker *w, const struct definitions *xml, const char *next,
 				const char **root)
 {
@@ -217,7 +217,7 @@ static bool check_direct_io_is_allowed(struct worker *w, const struct definition
 	return true;
 }
 
-/* Copies the live image paths to the persistent XML, or a restart would undo a snapshot. */
+/* Copies the live image paths to the persistent XML, so that a restart does not undo a snapshot. */
 static bool update_persistent_disks(struct worker *w, const struct definitions *xml)
 {
 	if (!disks_use_different_images(xml->persistent, xml->live))
@@ -259,9 +259,9 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 	guest->unsaved = 0;
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
 		/*
-		 * The firmware copy on GFS2 is stale, so block failover with a fingerprint that
-		 * matches no definition. After EIO, allow the failover: the guest's disks have
-		 * failed too, so they are no newer than the firmware copy.
+		 * The firmware copy on GFS2 is stale. To block a failover, set guest->unsaved to a
+		 * fingerprint that matches no definition. If the error is EIO, allow the failover:
+		 * the guest's disks have failed too, so they are no newer than the firmware copy.
 		 */
 		if (errno != EIO)
 			guest->unsaved = make_stale_fingerprint(next);
@@ -389,7 +389,7 @@ static bool reject_stale_guest_file(struct worker *w, const char *file, const st
 {
 	struct guest last = *w->guest;
 
-	/* If the last host could not mark the guest file as stale, update the header now. */
+	/* Mark the guest file as stale in its header, if the guest's last host could not do so. */
 	last.host = last.last_host ?: header->host;
 	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
@@ -421,8 +421,8 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 			return set_virt_error(w->error);
 	}
 	/*
-	 * Record this host in the guest file. If the guest returns to the previous host, that host
-	 * then discards its outdated managed save image.
+	 * Record this host in the guest file, so that the guest's previous host discards its
+	 * outdated managed save image if the guest moves back there.
 	 */
 	return header->want_running ||
 	       (store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
@@ -554,8 +554,8 @@ static bool job_pause_guest(struct worker *w)
 	bool marked = set_paused_by_daemon(w, true);
 
 	/*
-	 * Pause the guest even if the mark could not be set. An administrator must then resume the
-	 * guest manually, which is better than letting the guest read stale data.
+	 * Pause the guest even if the metadata element could not be set. An administrator must then
+	 * resume the guest manually, which is better than letting the guest read stale data.
 	 */
 	return virDomainSuspend(w->domain) ? set_virt_error(w->error) : marked;
 }
@@ -627,7 +627,10 @@ static void record_unmanaged_guest(struct worker *w, virDomainPtr domain)
 	free(xml);
 }
 
-/* Sets scan.capacity_mib: total memory minus the host's reserve and running unmanaged guests. */
+/*
+ * Sets scan.capacity_mib to the total memory, minus the memory that is reserved for the host or
+ * used by running unmanaged guests.
+ */
 static bool measure_memory_capacity(struct worker *w)
 {
 	struct host_scan *scan = &w->job->scan;
@@ -673,8 +676,8 @@ static uint32_t count_members(const char *cluster)
 static bool run_domain_job(struct worker *w)
 {
 	/*
-	 * Keep the firmware state when undefining. Undefining fails if the domain has snapshots,
-	 * which is harmless because the hook prevents the leftover domain from starting.
+	 * Keep the firmware state when undefining. Undefining fails if the domain has snapshots.
+	 * That failure is harmless, because the hook prevents the leftover domain from starting.
 	 */
 	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE |
 				  VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;

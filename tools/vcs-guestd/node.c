@@ -93,7 +93,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 
 	if (!guest)
 		return REPLY_NO_GUEST;
-	/* Reject an offline migration: this node would undefine the domain that arrives. */
+	/* Reject an offline migration, because this node would undefine the incoming domain. */
 	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
 		return REPLY_ERROR;
 	node_local_guest(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
@@ -227,8 +227,8 @@ static void update_local_guest_state(struct node *node, struct local_guest *loca
 	if (old->want_running != guest->want_running || old->prefer != guest->prefer)
 		status->done &= ~JOB_BIT(JOB_SAVE);
 	/*
-	 * guest.failed_on now keeps this host from defining or starting the guest again, so clear
-	 * the local failure bits.
+	 * Once this host is listed in guest.failed_on, it does not define or start the guest again.
+	 * The local failure bits are then redundant, so clear them.
 	 */
 	if (guest->failed_on & bit)
 		status->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_DEFINE));
@@ -354,8 +354,8 @@ static void scan_start_if_needed(struct node *node)
 	if (node->scan_running || node->now_ms < node->next_scan_ms || !node_queue_job(node, &job))
 		return;
 	/*
-	 * Resending the host status clears guest.failed_on for this host, which retries failed
-	 * starts. Resend only on periodic scans, to avoid a busy loop.
+	 * Resending the host status removes this host from guest.failed_on, so that failed starts
+	 * are retried. Resend only on periodic scans, to avoid a busy loop.
 	 */
 	if (node->next_scan_ms && has_failed_starts_to_retry(node))
 		node->resend_status = true;
@@ -455,10 +455,10 @@ void node_rescan_now(struct node *node)
 }
 
 /*
- * If "virsh destroy" interrupts a start, libvirt usually gives the shutoff reason "failed" and
- * sends no "stopped" event, as for a real failure. The two cases differ only in QEMU's SIGTERM
- * event. After a real failure that event is missing, because libvirt closes the monitor before
- * killing QEMU.
+ * A start that "virsh destroy" interrupts usually looks like a failed start: libvirt gives the
+ * shutoff reason "failed" and sends no "stopped" event. The only difference is that QEMU reports a
+ * SIGTERM event after "virsh destroy". A failed start produces no such event, because libvirt
+ * closes QEMU's monitor before killing QEMU.
  */
 static void treat_cancelled_start_as_shutdown(const struct guest *guest,
 					      struct local_status *status)
@@ -698,8 +698,8 @@ const char *node_find_guest_blocking_drain(const struct node *node)
 		if (guest_delays_drain(node, guest))
 			return guest->name;
 	/*
-	 * Wait while a domain without a known guest file is running. The domain may be a managed
-	 * guest whose guest file could not be read.
+	 * The drain must wait while a running domain has no known guest file. The domain may be a
+	 * managed guest whose guest file could not be read.
 	 */
 	if (!node->knows_all_guests && node->scan.has_unknown_qemu)
 		return "";

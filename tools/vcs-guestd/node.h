@@ -159,8 +159,8 @@ void node_drain(struct node *node, bool forced);
 const char *node_find_guest_blocking_drain(const struct node *node);
 
 /*
- * Returns the most urgent need for direct I/O, considering the guests of all hosts and the local
- * start requests.
+ * Returns the highest enum direct_io_need among the guests of all hosts and the start requests on
+ * this host.
  */
 enum direct_io_need node_direct_io_need(const struct node *node);
 /* Returns true once the guest list includes every managed guest that is running on this host. */

@@ -41,8 +41,9 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 {
 	/*
 	 * The guest is not assigned to this host. If the guest runs here nevertheless, send
-	 * GMSG_CLAIM. A start that the hook rejects also passes through DOMAIN_TRANSITION, so treat
-	 * that state as running only in the first check of a newly discovered guest (@unchecked).
+	 * GMSG_CLAIM. A domain briefly enters DOMAIN_TRANSITION even if the hook rejects its start.
+	 * So that state counts as running only in the first check of a newly discovered guest
+	 * (@unchecked).
 	 */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu_process(status) && unchecked))
 		return node_may_run_or_receive_guest(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
@@ -56,8 +57,8 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 }
 
 /*
- * Returns true if the other host of a migration has been gone for STRANDED_MS. That host may have
- * written to the disks, so the local QEMU must not resume.
+ * Returns true if the host at the other end of a migration left the group at least STRANDED_MS ago.
+ * That host may have written to the disks, so the local QEMU must not resume.
  */
 static bool migration_has_lost_other_host(const struct guest *guest,
 					  const struct local_status *status)
@@ -136,7 +137,7 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 
 /*
  * Returns true if a guest that has shut down or crashed still needs a JOB_SAVE, so that its next
- * host gets the final firmware state. The save is skipped if the guest is migrating, has lost its
+ * host gets the final firmware state. The save is skipped if the guest is migrating or has lost its
  * disks, or if the save has already failed.
  */
 static bool needs_final_firmware_save(const struct guest *guest, const struct local_status *status)

@@ -58,7 +58,7 @@ struct self {
 	bool forced;		/* the drain may shut down any guest that cannot migrate */
 	bool migrating;		/* the drain is waiting for a migration to finish */
 	bool direct_io_granted;	/* guests may start with direct I/O; see claim.c */
-	bool direct_io_denied;	/* direct I/O has been refused for DIRECT_IO_WAIT_MS */
+	bool direct_io_denied;	/* direct I/O has been unsafe for at least DIRECT_IO_WAIT_MS */
 };
 
 /* A job to run or a message to send. @job and @msg are both 0 if there is nothing to do. */

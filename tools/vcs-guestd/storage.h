@@ -119,10 +119,10 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 
 /*
  * Detection of stale disks. QEMU switches a disk to another image before libvirt or this daemon can
- * record the change, so any stored definition may be stale after a failure. The mtimes reveal a
- * switch: the image that a guest last wrote to is newer than its backing files and overlays. The
- * POSIX locks of a failed host also reveal a switch, regardless of where the new image is stored,
- * because QEMU unlocks the previous image.
+ * record the change, so any stored definition may be stale after a failure. A switch can be
+ * detected from the mtimes, because the image that a guest last wrote to is newer than its backing
+ * files and overlays. A switch can also be detected from the POSIX locks that the failed host held,
+ * because QEMU unlocks the previous image. The lock check works wherever the new image is stored.
  */
 
 enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
@@ -130,13 +130,14 @@ enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
 /* Determines whether a guest on @host had the image @path locked when @host failed. */
 enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host);
 /*
- * Pause locks: the daemon's own POSIX lock on each writable image of a paused guest. QEMU unlocks
- * all images after it has written the guest's memory to another host or to a file, and relocks them
- * only on resume. A failover takes an unlocked image to mean that the guest had switched to another
- * image, and is refused. Pause locks prevent that.
+ * A pause lock is a POSIX lock that the daemon holds on each writable image of a paused guest. QEMU
+ * unlocks all images after it has written the guest's memory to another host or to a file, and
+ * relocks them only on resume. Without pause locks, if the host failed in that state, the guest's
+ * next host would find the images unlocked, conclude that the guest had switched to other images,
+ * and refuse to start the guest.
  *
- * @slot is the guest's index in the guest list. Errors are ignored: at worst, a failover is
- * refused.
+ * @slot is the guest's index in the guest list. Errors are ignored: at worst, the next host refuses
+ * to start the guest.
  */
 void lock_paused_guest_images(uint32_t slot, const char *live);
 void unlock_paused_guest_images(uint32_t slot);
@@ -160,15 +161,15 @@ bool images_check_exclusive(const struct shared_mounts *shared, const char *name
 bool images_check_before_boot(const struct shared_mounts *shared, const char *name, const char *xml,
 			      char *error);
 /*
- * Returns true if the failed @host was no longer writing to an image that the guest file @xml marks
- * as open. Ignores the disks that other checks will reject, because those checks give a better
- * error message that can name the new image.
+ * Returns true if @host, at the time it failed, was no longer writing to an image that the guest
+ * file @xml marks as open. Ignores the disks that other checks will reject, because those checks
+ * give a better error message that can name the new image.
  */
 bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
 			  uint32_t host);
 /*
- * Advances the mtime of images in @live to @time, so that they are not mistaken for stale disks. By
- * default, only images that have a newer backing file are updated.
+ * Advances the mtimes of the images in @live to @time, so that the images are not mistaken for
+ * stale disks. Unless @changed is set, updates only the images that are older than a backing file.
  *
  * @changed: the definition has changed, so update all writable images. A block commit may have left
  * a newer overlay behind.

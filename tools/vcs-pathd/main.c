@@ -3,10 +3,10 @@
  * vcs-pathd: checks how the cluster's disks are set up, hands their paths to vcs_reserve, unfences
  * the disks, and keeps paths without a reservation key out of multipath.
  *
- * Each pass compares sysfs with the state of vcs_reserve, so the daemon need not track events. The
- * lease does not depend on this daemon. Neither does fencing, with one exception: if the daemon has
- * removed all paths to a disk from multipath, the disk is considered lost until the daemon restores
- * a path.
+ * Each pass of the main loop compares sysfs with the state of vcs_reserve, so the daemon need not
+ * track events. Lease renewal and fencing work without this daemon. There is one exception for
+ * fencing: if the daemon has removed all paths to a disk from multipath, the disk is considered
+ * lost until the daemon restores a path.
  */
 #include <err.h>
 #include <errno.h>
@@ -28,7 +28,7 @@
 #include "setup_check.h"
 #include "unfence.h"
 
-/* Intervals between passes. A change that the kernel reports starts a pass earlier. */
+/* Intervals between passes of the main loop. A kernel event starts the next pass early. */
 #define JOINING_MS	1000
 #define RUNNING_MS	5000
 /* Interval for checking the settings of unfenced disks again. */

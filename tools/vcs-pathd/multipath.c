@@ -119,7 +119,10 @@ bool multipath_exclude_path(const struct path *path)
 {
 	char prefix[PATH_NAME_SIZE + 1], rest[LINE_SIZE], map[PATH_NAME_SIZE];
 
-	/* Remove even a path that is in no multipath map, or each reload would try to add it. */
+	/*
+	 * Remove the path from multipathd even if it is in no map. Otherwise, multipathd would try
+	 * to add the path to a map at each reload.
+	 */
 	snprintf(prefix, sizeof(prefix), "%s:", path->name);
 	if (multipathd_query(prefix, rest, "show paths raw format %%d:")) {
 		multipath_mark_path_excluded(path);

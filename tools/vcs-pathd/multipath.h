@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Keeps paths without a reservation key out of their multipath devices. */
+/* Excludes a path from its multipath device while the path has no reservation key. */
 #ifndef PATHD_MULTIPATH_H
 #define PATHD_MULTIPATH_H
 

@@ -16,7 +16,7 @@
  * from a path that has failed.
  */
 struct node_set {
-	bool has_nodelist;	/* with corosync, the kernel knows only the members */
+	bool has_nodelist;	/* false with corosync: the kernel then knows only the members */
 	size_t nr;
 	struct node {
 		uint32_t nodeid;

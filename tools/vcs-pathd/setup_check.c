@@ -76,7 +76,7 @@ static int disk_query_key_persistence(uint64_t id, const struct path_list *paths
 	return entry->persistence;
 }
 
-/* udev uses the first rules file that it finds with this name, so an empty file masks the rules. */
+/* udev reads only the first file named UDEV_RULES that it finds. An empty one masks the rules. */
 static bool udev_rules_are_enabled(void)
 {
 	static const char *const roots[] = { "/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib" };
@@ -146,8 +146,9 @@ const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct p
 		return "persistent reservations are not supported; use a power fence device";
 	case 0:
 		/*
-		 * If this node has a watchdog, losing the reservation is safe: the watchdog resets
-		 * a fenced node before the array can restart.
+		 * The disk loses its reservation in a power loss. That is safe if this node has a
+		 * watchdog, because the watchdog resets a fenced node before the storage array can
+		 * restart.
 		 */
 		return has_watchdog ? NULL : PROBLEM_VOLATILE;
 	case 1:

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Unfences a disk: checks the existing keys, registers the local key on one path, tests that the
- * disk can fence, and takes the reservation. vcs_reserve then registers the other paths.
+ * disk supports fencing, and takes the reservation. vcs_reserve then registers the other paths.
  *
- * The daemon may stall or be killed at any step, and a late REGISTER must not undo a fence. A fence
- * succeeds only by removing the key. If the key is already on the disk, the daemon therefore sends
- * a REGISTER that fails unless the key is still registered. If the key is not on the disk, a
+ * The daemon may stall or be killed at any step, and a late REGISTER must not undo a fence. A
+ * successful fence always removes the key. If the key is already on the disk, the daemon therefore
+ * sends a REGISTER that fails unless the key is still registered. If the key is not on the disk, a
  * majority of the nodes must first confirm that no fence has removed the key. The manual has the
  * details and the remaining cases (reserve.rst, R5).
  */
@@ -31,7 +31,7 @@
 /* The fields of a reservation key that stay the same when a node joins the cluster again. */
 #define KEY_OWNER	(VCS_RESERVE_KEY_CLUSTER | VCS_RESERVE_KEY_NODEID | VCS_RESERVE_KEY_MACHINE)
 
-/* The pause between checks for the majority's confirmation doubles up to this limit. */
+/* Maximum backoff while waiting for a majority to confirm that this node is not fenced. */
 #define CONFIRM_PAUSE_MAX_MS	1024
 
 struct attempt {
@@ -106,7 +106,10 @@ static const struct node *find_node(const struct node_set *set, uint32_t nodeid)
 	return NULL;
 }
 
-/* Fail if @key belongs to another cluster or to a host with this node's ID (reserve.rst, R7). */
+/*
+ * Fail if @key belongs to another cluster or to another host that uses this node's ID (reserve.rst,
+ * R7).
+ */
 static bool check_key_owner(struct attempt *attempt, uint64_t key)
 {
 	const struct vcs_reserve_disk *disk = attempt->disk;
@@ -125,7 +128,10 @@ static bool check_key_owner(struct attempt *attempt, uint64_t key)
 		return attempt_fail(attempt,
 				    "node ID %u of another cluster that is also named %s has registered key %#llx",
 				    nodeid, disk->cluster, (unsigned long long)key);
-	/* With different disk counts, a node would fence on only some disks (reserve.rst, R3). */
+	/*
+	 * If the nodes list different numbers of disks, a fence could miss some of the disks
+	 * (reserve.rst, R3).
+	 */
 	if (!(disk->flags & VCS_RESERVE_DISK_LIST_AGREED) && diff & VCS_RESERVE_KEY_DISKS)
 		return attempt_fail(attempt,
 				    "{node %u} lists %u disks, but this node lists %u; the disk lists must be identical",
@@ -320,8 +326,8 @@ static bool send_reserve_command(struct attempt *attempt)
 }
 
 /*
- * Take the reservation. First check the keys again, because another cluster may have registered its
- * key at the same time as this node.
+ * Take the reservation. First check the keys again, because another cluster may have registered a
+ * key while this node was registering its own.
  */
 static bool take_reservation(struct attempt *attempt)
 {

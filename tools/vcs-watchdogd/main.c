@@ -96,9 +96,10 @@ static void sleep_ms(unsigned int ms)
 
 /*
  * Run a fence test: stop pinging, and let the watchdog expire. The kernel keeps renewing the lease,
- * so nothing else resets the node. If the watchdog is too slow, disable the watchdog for future
- * joins (reserve.rst, R6). If the watchdog never fires, reboot, because this node's reservation key
- * still advertises a working watchdog to the other nodes (VCS_RESERVE_KEY_LEASE).
+ * so nothing else resets the node. If the watchdog is too slow, mark it as unusable, so that this
+ * node does not use it when it next joins (reserve.rst, R6). If the watchdog never fires, reboot,
+ * because this node's reservation key still advertises a working watchdog to the other nodes
+ * (VCS_RESERVE_KEY_LEASE).
  */
 static void run_watchdog_fence_test(void)
 {
@@ -118,7 +119,9 @@ static void run_watchdog_loop(int device, int signals)
 
 	for (;;) {
 		testing = atomic_exchange(&test_requested, false);
-		/* Do not sleep between this check and the ping, or the lease could expire. */
+		/*
+		 * Do not sleep between this check and the ping: the lease could expire meanwhile.
+		 */
 		lease = ioctl(device, VCS_RESERVE_GET_LEASE);
 		if (lease == VCS_RESERVE_LEASE_FRESH) {
 			ping_watchdog_or_reboot();

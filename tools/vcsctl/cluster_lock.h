@@ -14,9 +14,9 @@
  */
 struct cluster_lock {
 	struct vcs_listener *listener;	/* NULL unless the lock is held */
-	uint32_t holder;		/* holder's node ID; 0 until the group has started */
+	uint32_t holder;		/* holder's node ID; 0 until the first start() */
 	bool is_local;
-	struct vcs_error ended;		/* why the listener has ended, if it has */
+	struct vcs_error ended;		/* the error passed to ended(), if it was called */
 	int release_fd;			/* eventfd that tells @thread to exit */
 	pthread_t thread;
 };

@@ -398,7 +398,10 @@ static bool json_field_differs(const json_t *a, const json_t *b, const char *key
 	return !json_equal(json_object_get(a, key), json_object_get(b, key));
 }
 
-/* Print each guest that was on this host in @first and has changed between @before and @now. */
+/*
+ * Print the guests whose status changed from @before to @now. Only the guests that were on this
+ * host at the start of the drain (@first) are considered.
+ */
 static void print_drain_progress(struct vcsctl *ctl, const json_t *first, const json_t *before,
 				 const json_t *now)
 {
@@ -516,7 +519,7 @@ static int prompt_for_guest_shutdown(struct vcsctl *ctl, const json_t *guest_lis
 	return VCSCTL_OK;
 }
 
-/* Start the drain, and wait until vcs-guestd has no guests left and leaves its group. */
+/* Start the drain. Wait until vcs-guestd leaves its group, which it does once no guests remain. */
 static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 {
 	json_t *first = NULL, *before, *now;
@@ -572,7 +575,7 @@ static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
 	return ret;
 }
 
-/* Warn if the kernel that boots next lacks the modules. On a terminal, also ask to continue. */
+/* Warn if the kernel that boots next lacks the modules. On a terminal, ask whether to continue. */
 static int check_next_kernel_has_modules(bool forced)
 {
 	const char *release = next_kernel_without_modules(), *input;
@@ -608,7 +611,10 @@ static int take_drain_lock_and_check_quorum(struct vcsctl *ctl, const char *clus
 	return check_quorum_after_leave(ctl, cluster);
 }
 
-/* Release the drain lock. Wait until its listener is gone, because a listener blocks the leave. */
+/*
+ * Release the drain lock, and wait until the lock's listener has unregistered. This node cannot
+ * leave the cluster until then.
+ */
 static void release_drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;

@@ -23,7 +23,7 @@ bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE]);
  */
 bool bond_failover_is_too_slow(const char *interface, uint32_t timeout_ms,
 			       char advice[BOND_ADVICE_MAX]);
-/* Returns the failure timeout of the profile that a join on this host selects by default. */
+/* Returns the failure timeout of this host's default timing profile. */
 uint32_t default_failure_timeout_ms(void);
 
 #endif

@@ -321,7 +321,10 @@ static bool normalize_address(const char *text, char *address)
 	       inet_ntop(family, &addr, address, INET6_ADDRSTRLEN);
 }
 
-/* Also search the members' addresses: there may be no nodelist, or a member may use an old one. */
+/*
+ * Find the nodes that have @address. Also search the current view, because there may be no
+ * nodelist, or a member may still be using its old address.
+ */
 static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directory *dir,
 				   const char *address, struct matches *matches)
 {
@@ -341,7 +344,7 @@ static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directo
 	json_decref(members);
 }
 
-/* @text may omit the domain of the node's name, but must not add one. */
+/* The @text "node1" matches the node name "node1.example.org", but not vice versa. */
 static bool known_node_has_name(const struct known_node *node, const char *text)
 {
 	size_t len = strlen(text);

@@ -12,9 +12,9 @@
 
 #include "vcsctl.h"
 
-/* Returns the node's name, or NULL if it has none. For output that also shows the node ID. */
+/* Returns the node's name, or NULL if it has none. Use where the node ID is shown as well. */
 const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Returns the node's name, or a string such as "node 3" if it has none. For messages. */
+/* Returns the node's name, or a string such as "node 3" if it has none. Use in messages. */
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Returns a string such as "alpha (ID 3)", or "node 3" if the node has no name. */
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);

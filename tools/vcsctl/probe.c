@@ -40,7 +40,7 @@ struct tagged_ping {
 	char payload[TAGGED_PING_PAYLOAD_MAX];
 };
 
-#define RAW_FLUSH_MAX 1000	/* packets to discard; more than a socket can queue */
+#define RAW_FLUSH_MAX 1000	/* limit on discarded packets; exceeds a socket's queue */
 
 /*
  * Open a raw socket with a packet filter, or return -1. A packet matches if the 32-bit word at
@@ -302,7 +302,7 @@ static int heartbeat_socket_open(int family)
 			       bswap_32(CMAN_MAGIC), sizeof(union raw_header));
 }
 
-/* Returns true if a socket on this host is bound to UDP @port, for example after a join. */
+/* Returns true if a socket on this host is bound to UDP @port, as it is after a cluster join. */
 static bool udp_port_is_in_use(int family, in_port_t port)
 {
 	/* sockaddr_in and sockaddr_in6 have the port at the same offset. */
@@ -524,8 +524,8 @@ static void *dlm_responder_thread(void *cluster)
 }
 
 /*
- * A failure to start the thread is ignored, because "vcsctl check" on other nodes then reports that
- * the port was not tested in both directions.
+ * Ignore a failure to start the thread. "vcsctl check" on other nodes will reveal the failure, by
+ * reporting that the port was not tested in both directions.
  */
 void dlm_probe_start_responder(const char *cluster)
 {

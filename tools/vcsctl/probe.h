@@ -32,8 +32,8 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr);
 bool address_responds_to_ping(const struct link_addr *addr, int size);
 
 /*
- * Listen for one second for heartbeats sent to this host, which show that a running cluster lists
- * this host as a node. Returns true if a heartbeat arrives, and stores the sender's address in
+ * Listen for incoming heartbeats for one second. A heartbeat shows that a running cluster has this
+ * host in its nodelist. Returns true if a heartbeat arrives, and stores the sender's address in
  * @address.
  */
 bool detect_incoming_cluster_heartbeat(char *address, size_t len);

@@ -35,7 +35,7 @@ struct run_state {
 	struct vcs_listener *listener;
 	pid_t reaper;
 	int start_fd;		/* writing a byte here starts the command; -1 once closed */
-	struct vcs_error ended;	/* why the listener has ended, if it has */
+	struct vcs_error ended;	/* the error passed to ended(), if it was called */
 };
 
 static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
@@ -103,7 +103,7 @@ static int command_spawn(struct run_state *run)
 
 	/* Reset SIGCHLD, because an inherited SIG_IGN would discard the command's exit status. */
 	signal(SIGCHLD, SIG_DFL);
-	/* Adopt the command's orphans if the subreaper is killed. */
+	/* If the subreaper process is killed, vcsctl must inherit the command's processes. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	if (pipe2(pipe_fds, O_CLOEXEC))
 		return -errno;

@@ -100,7 +100,7 @@ void vcsctl_print_json(const json_t *value);
  * has joined no cluster, or several.
  */
 const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args);
-/* Like vcsctl_cluster_arg(), but if no cluster is joined, default to a cluster that was left. */
+/* Like vcsctl_cluster_arg(), but if no cluster is joined, use one that this node has left. */
 const char *vcsctl_cluster_arg_allow_left(struct vcsctl *ctl, int argc, char **argv);
 
 /* Returns a netlink dump as a JSON array, or NULL with @e set. vcsctl_dump() exits on failure. */

@@ -34,7 +34,7 @@ int vcs_nl_require_attr(struct nlattr **attrs, struct netlink_ext_ack *extack,
 /* Returns a reference to the cluster named by VCS_A_CLUSTER, or an ERR_PTR() with @extack set. */
 struct vcs_cluster *vcs_nl_lookup_cluster(struct net *net, struct nlattr **attrs,
 					  struct netlink_ext_ack *extack);
-/* Like vcs_nl_lookup_cluster(), but also finds a cluster that has ended. For GET commands. */
+/* For GET commands: like vcs_nl_lookup_cluster(), but also finds a cluster this node has left. */
 struct vcs_cluster *vcs_nl_lookup_cluster_incl_ended(struct net *net,
 						     struct nlattr **attrs,
 						     struct netlink_ext_ack *extack);

@@ -18,7 +18,7 @@
 #include "vcs_address.h"
 
 #define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time for a client to respond or restart */
-/* Reply size that fits a start callback with the most members and departed nodes possible. */
+/* Large enough for a start callback with the maximum number of members and departed nodes. */
 #define REPLY_MAX	(32 * 1024)
 
 static int put_member(struct sk_buff *skb, const struct vcs_group_member *m,

@@ -276,8 +276,8 @@ static int nodelist_parse_attrs(struct genl_info *info, struct vcs_nodelist *nod
 
 /*
  * Returns true if @nodelist marks a node as a tombstone (permanently removed) while that node's
- * fence is pending. A tombstone is not fenced when the cluster forms, so a cluster restart would
- * lose that fence (safety.rst, T3).
+ * fence is pending. Startup fencing skips tombstones, so after a cluster restart that node would
+ * never be fenced (safety.rst, T3).
  */
 static bool removes_node_awaiting_fence_locked(struct vcs_cluster *cluster,
 					       const struct vcs_nodelist *nodelist)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Permission check for netlink commands that change state. Misusing these commands can make the
- * cluster treat a node as fenced while it is still writing. CAP_NET_ADMIN is not sufficient,
- * because containers on the host network often have that capability, so CAP_SYS_ADMIN is required
- * as well.
+ * cluster treat a node as fenced although that node is still writing. CAP_NET_ADMIN is not
+ * sufficient, because containers on the host network often have that capability, so CAP_SYS_ADMIN
+ * is required as well.
  */
 #ifndef _VCS_NETLINK_PERM_H
 #define _VCS_NETLINK_PERM_H

@@ -276,7 +276,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	struct vcs_log_entry entry;
 
 	while (vcs_log_read(cluster, *sent + 1, &entry)) {
-		/* If log entries were overwritten, skip an event number to signal the loss. */
+		/* If log entries were overwritten, signal the loss by a gap in EVENT_SEQ. */
 		if (entry.seq != *sent + 1 && events_have_subscribers(cluster))
 			skip_event_seq_numbers(vcs_net(read_pnet(&cluster->net)), 1);
 		send_log_entry(cluster, &entry);

@@ -3,20 +3,21 @@
  * The cluster object and its locking rules.
  *
  * Lock order, outermost first:
- *	waiting_lock	the listeners that wait for a cluster (listener/attach.c)
- *	vcs_net.lock	the cluster lists of a network namespace
- *	cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
+ * waiting_lock	the listeners that wait for a cluster (listener/attach.c)
+ * vcs_net.lock	the cluster lists of a network namespace
+ * cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
  * notify.lock, log.lock and the locks that are private to a file are innermost.
  *
  * No lock is held across a provider's join(), leave() or submit(), a fence method or a listener
  * callback. Upcalls take cluster.lock. Readers of the view take no lock. User space is notified
  * from a work item, which sends and prints without holding these locks.
  *
- * Lifetime: a cluster is reference counted. Until it reaches VCS_CLUSTER_LEFT, it is on its
- * namespace's list and has a kobject. The cluster then moves to the list of ended clusters, which
- * only the GET commands search. A cluster holds no reference to its namespace, because an exiting
- * namespace first ends all its clusters. An evicted cluster stays registered, and its name stays in
- * use, until its stateful listeners have unregistered. Every listener keeps the namespace alive.
+ * Lifetime: a cluster object is reference counted. Until it reaches VCS_CLUSTER_LEFT, it is on its
+ * namespace's list and has a kobject. Once this node has left the cluster, the object moves to the
+ * list vcs_net.ended, which only the GET commands search. A cluster holds no reference to its
+ * namespace, because an exiting namespace first tears down all its cluster objects. After this node
+ * is evicted, the object stays registered, and its name stays in use, until the stateful listeners
+ * have unregistered. Every listener keeps the namespace alive.
  */
 #ifndef _VCS_CLUSTER_H
 #define _VCS_CLUSTER_H
@@ -73,14 +74,14 @@ struct vcs_cluster {
 	const struct vcs_subsys *subsys[VCS_SUBSYS_MAX];
 	u32 nr_subsys;
 	bool may_load;			/* provider and fence method modules may be autoloaded */
-	bool may_reboot;		/* the requester of the join may reboot the host */
+	bool may_reboot;		/* the join's requester is permitted to reboot the host */
 	bool joined_by_module;		/* joined with vcs_join_cluster(), not through netlink */
 
 	struct kref ref;
 	struct rcu_head rcu;
 	/* entry in vcs_net.clusters or vcs_net.ended; protected by vcs_net.lock */
 	struct list_head node;
-	possible_net_t net;		/* no reference held; NULL once the cluster has ended */
+	possible_net_t net;		/* no reference held; NULL once teardown is complete */
 	struct mutex lock;
 
 	/* Fields used by core/ */
@@ -140,7 +141,7 @@ struct vcs_cluster {
 	bool leave_deferred;		/* leave waits for a state transfer or GROUP_LEAVE */
 	bool leaving;			/* teardown has begun; new listeners are rejected */
 	bool upcalls_closed;		/* set during teardown to reject provider upcalls */
-	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster to end */
+	atomic_t reboot_waiting;	/* the reboot notifier is waiting for the teardown */
 
 	/* Fields used by admin/ */
 	struct kobject kobj;
@@ -151,7 +152,7 @@ struct vcs_cluster {
 struct vcs_net {
 	struct mutex lock;		/* taken before cluster.lock */
 	struct list_head clusters;	/* active clusters; protected by @lock */
-	struct list_head ended;		/* recently ended clusters; protected by @lock */
+	struct list_head ended;		/* clusters this node recently left; protected by @lock */
 	u32 nr_ended;			/* length of @ended; protected by @lock */
 	bool dead;			/* the namespace is exiting; protected by @lock */
 	/* number of clusters in this namespace whose leave_work is still running */

@@ -3,10 +3,10 @@
  * Tracking of the node incarnations on this host.
  *
  * A joining node can assert that its earlier incarnations have stopped all I/O for good. The other
- * members then do not fence those incarnations. This file checks that the assertion is true,
- * because an earlier incarnation may still be running on this host: a deleted network namespace
- * lives on while a filesystem is mounted in it. Meanwhile, a new namespace can take over the node's
- * address and use the same storage.
+ * members then do not fence those incarnations. This file determines whether the local node may
+ * make that assertion. An earlier incarnation can still be running on this host, because a deleted
+ * network namespace continues to exist while a filesystem is mounted in it. Meanwhile, a new
+ * namespace can take over the node's address and use the same storage.
  *
  * Locking: incarnations_lock, a leaf spinlock, protects load_id, the history, the list of
  * incarnations of all network namespaces, and each struct vcs_incarnation on that list.
@@ -42,7 +42,8 @@ void vcs_incarnation_tracking_reset(void)
 	load_id = id;
 	/*
 	 * Clear the history. After a VM restore or clone, the incarnations in the history may still
-	 * be running in the original VM, so they must not be reported as ended (safety.rst, S6).
+	 * be running in the original VM, so this node must not assert that they have stopped all
+	 * I/O (safety.rst, S6).
 	 */
 	memset(history, 0, sizeof(history));
 	spin_unlock(&incarnations_lock);
@@ -94,7 +95,7 @@ static bool is_other_incarnation_of_node(const struct vcs_cluster *other,
 
 /*
  * Returns true if another incarnation of this node on this host may be doing I/O. In that case,
- * this node must not report that its earlier incarnations have ended (safety.rst, S5).
+ * this node must not assert that its earlier incarnations have stopped all I/O (safety.rst, S5).
  */
 static bool other_incarnation_has_io_locked(const struct vcs_cluster *cluster)
 {

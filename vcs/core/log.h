@@ -45,13 +45,13 @@ struct vcs_log_ring {
 /* Logs that the core rejected the provider's call of @upcall, and returns @err. */
 int vcs_log_rejected_upcall(struct vcs_cluster *cluster, const char *upcall,
 			    const char *reason, int err);
-/* Logs that the core rejected an upcall that returns void. @func is the upcall's __func__. */
+/* Logs the rejection of an upcall whose return type is void. @func is the upcall's __func__. */
 void vcs_log_rejected_void_upcall(struct vcs_cluster *cluster, const char *func,
 				  const char *reason, int err);
 
 /* log_ring.c */
 int vcs_log_setup(struct vcs_cluster *cluster);
-/* Makes the new @cluster continue the log of @prev, an ended cluster with the same name. */
+/* On a rejoin, makes @cluster continue the log of @prev, the object from the previous join. */
 void vcs_log_inherit_ring(struct vcs_cluster *cluster, const struct vcs_cluster *prev);
 void vcs_log_destroy(struct vcs_cluster *cluster);
 enum vcs_log_category vcs_log_code_category(enum vcs_log_code code);

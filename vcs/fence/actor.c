@@ -36,7 +36,7 @@
 #define WARN_INTERVAL_MS	30000
 /* Delay the warning that no member can fence, as FENCE_CAPABLE messages may still be in flight. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
-/* Resend FENCE_BEGIN with a longer timeout if an attempt may overrun its timeout by this much. */
+/* Extend an attempt's timeout only if the projected duration exceeds it by more than this. */
 #define EXTEND_MIN_MS	1500
 
 #define for_each_op(op, fencing)					\

@@ -158,8 +158,8 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 /*
  * Record the pre-quorum fence of @nodeid in the fence list. Only this node knows whether that fence
  * was a storage fence or a power fence. The fence list still stays identical on all members,
- * because a pre-quorum storage fence is accepted only in a two-node cluster, where no other member
- * remains.
+ * because a pre-quorum storage fence is accepted only in a two-node cluster, in which this node is
+ * then the only member.
  */
 static void record_prequorum_fence_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
@@ -354,8 +354,9 @@ static int sync_send_fence_entry_locked(struct vcs_cluster *cluster, u64 generat
 }
 
 /*
- * Send the fence list to the new members. The SYNC_CAPABLE messages go first, because a receiver
- * that applied them after the list entries could assign a different fence actor to an entry.
+ * Send the fence list to the new members. Send the SYNC_CAPABLE messages before the list entries.
+ * With the opposite order, a receiver could choose a different fence actor for an entry than the
+ * other members did.
  */
 static int fence_send_state_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {

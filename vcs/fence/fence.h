@@ -21,7 +21,7 @@ void vcs_fence_shutdown(struct vcs_cluster *cluster);
  * Apply a new view. A node that departed without a clean leave must be fenced if its bit is set in
  * @stateful, which is indexed like update->departed. The fences of the nodes in update->fenced are
  * marked complete. Call this before listeners see the view, because an incarnation that is not in
- * the list is assumed to need no fence. Does not allocate memory.
+ * the fence list is assumed to need no fence. Does not allocate memory.
  */
 void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
 				 const struct vcs_view *new,
@@ -31,7 +31,10 @@ void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
 struct vcs_fence_list *vcs_cluster_fence_list_locked(struct vcs_cluster *cluster);
 /* Make the fence of a storage-fenced node pending again, so that the node is also powered off. */
 void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
-/* True if the fence list may lack entries. No listener then starts until a new cluster forms. */
+/*
+ * True if the fence list may be missing entries. If so, no listener starts until the cluster has
+ * formed again.
+ */
 bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster);
 /*
  * True if a join of @nodeid must wait because a fence of that node is pending, or because the local

@@ -191,9 +191,9 @@ static bool job_select_method_locked(struct vcs_fence_job *job)
 }
 
 /*
- * Postpone the method call until the end of the fence delay, which gives the other node priority in
- * a fence race. Returns true if the method call was postponed, and false if no delay remains or the
- * method handles the delay.
+ * Postpone the method call until the fence delay has passed. The delay lets the other node win a
+ * fence race. Returns true if the method call was postponed, and false if no delay remains or the
+ * method implements the delay itself.
  */
 static bool job_postpone_for_fence_delay(struct vcs_fence_job *job,
 					 const struct vcs_fence_method *method)

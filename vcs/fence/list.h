@@ -82,7 +82,7 @@ struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
 /* Return the latest entry of @nodeid whose target is not known to be powered off, or NULL. */
 struct vcs_fence_entry *vcs_fence_list_find_last_pending(struct vcs_fence_list *list,
 							 u32 nodeid);
-/* True if any member has started to fence any incarnation of @nodeid. */
+/* True if a fence attempt against any incarnation of @nodeid is in progress. */
 bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 nodeid);
 /*
  * True if the fences of @incarnation and of all earlier incarnations of @nodeid are complete.
@@ -120,8 +120,8 @@ u32 vcs_fence_list_mark_fenced(struct vcs_fence_list *list, u32 nodeid,
 			       u64 incarnation, const char *method);
 /*
  * Mark the entries of @incarnation and of earlier incarnations as storage-fenced. If @incarnation
- * is already storage-fenced, @attempt was meant to power off the node, so record @attempt as
- * failed. Returns false if nothing changed.
+ * was already storage-fenced, record @attempt as failed, because the purpose of that attempt was to
+ * power off the node. Returns false if nothing changed.
  */
 bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				       u64 incarnation, u32 attempt, const char *method);

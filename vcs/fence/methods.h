@@ -6,6 +6,6 @@
 extern struct vcs_fence_method vcs_fence_manual;
 
 int vcs_fence_methods_init(void);
-void vcs_fence_methods_exit(void);	/* call after all clusters have ended */
+void vcs_fence_methods_exit(void);	/* call after this node has left all clusters */
 
 #endif /* _VCS_FENCE_METHODS_H */

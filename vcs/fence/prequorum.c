@@ -3,14 +3,15 @@
  * Pre-quorum fencing: fences that a provider needs before it can install the next view.
  *
  * In a two-node cluster, a successful fence substitutes for the other node's vote. Likewise, when
- * too few members remain to agree on a view, the provider needs the unreachable members fenced. A
- * request for incarnation 0 applies to all incarnations of the node that started before the
- * request.
+ * too few members remain to agree on a view, the provider cannot continue until the unreachable
+ * members are fenced. A request for incarnation 0 applies to all incarnations of the node that
+ * started before the request.
  *
  * These fences are local, so no fence actor is chosen and no agreed messages are sent. Each fence
- * method runs at most once. The provider receives the result and may repeat its request. A request
- * is valid only in the view in which it was made. A successful power fence is remembered for that
- * view, so that a member is not powered off twice. The next view reports the fence to all members.
+ * method runs at most once per request. The provider receives the result and may repeat its
+ * request. A request is valid only in the view in which it was made. A successful power fence is
+ * remembered for that view, so that a member is not powered off twice. The next view reports the
+ * fence to all members.
  *
  * The target must normally be powered off, because a storage-fenced node could still vote. The
  * exception is a two-node cluster, where the target can regain quorum only by fencing this node. In
@@ -97,8 +98,9 @@ static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 
 /*
  * Return true if the job may start another fence method; quorum is not required. In a fence race,
- * try only the first method if a local disk is unresponsive. This node may already have lost the
- * race, by being fenced from that disk, and a second method could then power off the winner.
+ * try only the first method if a disk is not responding to this node. The other node may already
+ * have won the race by fencing this node from that disk, and a second method could then power off
+ * the winner.
  */
 static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 {
@@ -170,9 +172,9 @@ static const struct vcs_fence_job_ops prequorum_job_ops = {
 };
 
 /*
- * True if the provider is waiting for this fence, or is expected to request it again: the last
- * request is recent and did not succeed, the view is unchanged, and the target is not reachable
- * again.
+ * True if the provider is waiting for this fence, or is expected to request it again. Another
+ * request is expected if the last one was recent and unsuccessful, the view is unchanged, and the
+ * target has not become reachable again.
  */
 static bool prequorum_is_pending(const struct vcs_prequorum *pq)
 {

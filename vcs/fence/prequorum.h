@@ -27,7 +27,7 @@ u32 vcs_prequorum_manual_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 					const u64 *incarnation, bool *pending);
 /*
  * Record that a node is alive, and discard any manual confirmation that the node is powered off.
- * The confirmation was either wrong or meant for an earlier incarnation. @incarnation is 0 for a
+ * Such a confirmation was either wrong or meant for an earlier incarnation. @incarnation is 0 for a
  * joining node.
  */
 void vcs_prequorum_mark_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,

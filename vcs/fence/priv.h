@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Per-cluster fencing state, private to this directory and protected by cluster.lock. The state is
- * allocated with the cluster, because memory reclaim may have to wait for a fence.
+ * preallocated along with the cluster object. A fence must not wait for memory, because memory
+ * reclaim may itself be waiting for that fence.
  */
 #ifndef _VCS_FENCE_PRIV_H
 #define _VCS_FENCE_PRIV_H

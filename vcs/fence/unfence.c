@@ -27,8 +27,8 @@
 #include "unfence.h"
 
 /*
- * Fence a member once one of its disks has been unresponsive for this long. The limit is longer
- * than a controller failover of a storage array.
+ * Fence a member once a shared disk has not responded to that member for this long. The limit
+ * exceeds the time that a storage array needs for a controller failover.
  */
 #define DISKS_LOST_MS	30000
 
@@ -77,8 +77,8 @@ void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, c
 
 /*
  * Return true if a new disk list is waiting to take effect, or if the list in effect does not
- * belong to the current nodelist. Disks may have been added while this node was offline, and a
- * fence that used the old list would leave the target's key on those disks (reserve.rst, R3).
+ * belong to the current nodelist. Disks may have been added while this node was offline. A fence
+ * based on the old list would not remove the target's key from those disks (reserve.rst, R3).
  */
 static bool disk_list_is_outdated(struct vcs_cluster *cluster)
 {
@@ -332,7 +332,7 @@ EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
 /*
  * Fence a member that has lost access to a disk, because that member keeps its locks and would
  * block the other members forever. Request the fence only if this node's own disks have been
- * responding for DISKS_LOST_MS, so that an outage of the whole array fences no node.
+ * responding for DISKS_LOST_MS, so that no node is fenced if the whole storage array fails.
  */
 static void fence_peer_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
 					   const struct vcs_msg *msg)

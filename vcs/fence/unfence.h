@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Unfencing: preparing the local node so that the other members can fence it. */
+/* Unfencing: giving the local node access to shared storage, in a way that a fence can revoke. */
 #ifndef _VCS_FENCE_UNFENCE_H
 #define _VCS_FENCE_UNFENCE_H
 

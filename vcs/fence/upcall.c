@@ -130,7 +130,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	spin_unlock_bh(&upcalls_lock);
 	/* request->cluster stays valid until the request completes or is cancelled. */
 	vcs_notify_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
-	/* Check for a daemon again: the last one may have exited before the request was queued. */
+	/* Check again, because the last daemon may have exited before the request was queued. */
 	if (!vcs_has_fence_daemon(net))
 		upcall_fail_if_unaccepted(net, vcs_cluster_name(request->cluster), id);
 	return 0;

@@ -43,7 +43,10 @@ int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 /* Look up the target of an accepted request. Returns the same errors as vcs_fence_upcall_done(). */
 int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 				u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation);
-/* Return the target of a cancelled request of @owner, and forget the request. False if unknown. */
+/*
+ * Look up the target of a cancelled request that daemon @owner had accepted, and delete the record
+ * of the request. Returns false if there is no such record.
+ */
 bool vcs_fence_upcall_pop_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
 				    u32 *nodeid, u64 *incarnation);
 /* After daemon @owner has closed its socket, offer its accepted requests to the other daemons. */

@@ -47,9 +47,10 @@ static void listener_withdraw_locked(struct vcs_listener_state *st, int error)
 }
 
 /*
- * After a failed start, withdraw the listener if it has never completed a start. Otherwise, evict
- * this node. The other members recover a withdrawn listener's state without a fence, which is safe
- * only if the consumer holds no shared resources that may still be in use (safety.rst, G8).
+ * Handle a failed start(). If the listener has never completed a start(), withdraw the listener.
+ * Otherwise, evict this node. The other members recover a withdrawn listener's state without a
+ * fence, which is safe only if the consumer holds no shared resources that may still be in use
+ * (safety.rst, G8).
  */
 static void withdraw_or_evict_on_start_error_locked(struct vcs_listener_state *st, int error)
 {

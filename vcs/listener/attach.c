@@ -3,8 +3,8 @@
  * Registration and unregistration of listeners.
  *
  * A new kernel listener is on the waiting list until this node is a member of its cluster. Only
- * then is the listener either rejected or attached permanently to that cluster object. If a join
- * fails or is cancelled, a waiting listener therefore keeps waiting for the next join, and does not
+ * then is the listener either rejected or attached permanently to that cluster object. So if a
+ * cluster join fails or is cancelled, the listener keeps waiting for the next join, and does not
  * delay the teardown.
  *
  * An attached listener, other than an observer, is assumed to be doing I/O until it has
@@ -237,7 +237,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 	/* If this node is not a member yet, the recovery work attaches the listener later. */
 	cluster = vcs_cluster_get(net, st->cluster_name);
 	if (cluster) {
-		/* Forbid reclaim I/O, which may wait for a recovery that needs cluster.lock. */
+		/* No I/O in reclaim: that I/O may wait for a recovery that needs cluster.lock. */
 		noio = memalloc_noio_save();
 		attach_waiting_listeners(cluster);
 		memalloc_noio_restore(noio);

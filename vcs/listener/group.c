@@ -319,7 +319,7 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
-		/* A new group does not know its earlier members, so assume @nodeid was a member. */
+		/* A new group has no record of past members, so assume that @nodeid was one. */
 		if (!group->finished_seq)
 			return true;
 		vcs_group_for_each(slot, group)
@@ -429,8 +429,7 @@ void vcs_group_set_nr_msgs_read(const struct vcs_group *group, struct vcs_slot *
 
 /*
  * True if @group must wait for a fence, because a failed member may still do I/O (safety.rst, S2).
- * A new group does not know its earlier members, so its first recovery waits for all pending
- * fences.
+ * A new group has no record of past members, so its first recovery waits for all pending fences.
  */
 static bool group_waits_for_fence(const struct vcs_group *group,
 				  struct vcs_fence_list *fences, u32 *nodeid)
@@ -461,8 +460,8 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 /*
  * True if @group must wait for @lower, a lower-level group that is recovering from the same
  * departure. As an exception, a group that has already finished a recovery does not wait for a
- * newly created @lower. A new group waits for all pending fences, so waiting for it would let
- * unrelated fences delay @group.
+ * newly created @lower. A newly created @lower waits for all pending fences, so @group would
+ * otherwise be delayed by unrelated fences.
  */
 static bool group_waits_for_lower_level(const struct vcs_group *group,
 					const struct vcs_group *lower)

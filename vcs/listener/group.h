@@ -73,7 +73,7 @@ struct vcs_group {
 	struct vcs_slot slots[VCS_GROUP_SLOTS];
 };
 
-/* Limit on VCS_LEVEL_USER groups, so that enough groups remain available for filesystem mounts. */
+/* Maximum number of VCS_LEVEL_USER groups; the remaining groups are reserved for other levels. */
 #define VCS_USER_GROUPS_MAX	64
 
 struct vcs_groups {
@@ -161,7 +161,7 @@ void vcs_groups_apply_view(struct vcs_groups *groups, u64 generation,
 /* Return a member that has VCS_GROUP_UNREAD_MAX or more unread messages, or NULL. */
 const struct vcs_slot *vcs_group_find_slow_reader(const struct vcs_group *group);
 bool vcs_group_may_send_msg(const struct vcs_group *group, u64 seq);
-/* Count a delivered group message. Returns -ESTALE if the message's recovery, @seq, has ended. */
+/* Count a delivered group message. Returns -ESTALE if it belongs to a past recovery @seq. */
 int vcs_group_count_message(struct vcs_group *group, u64 seq);
 /* Record that the member in @slot has read a total of @read group messages. */
 void vcs_group_set_nr_msgs_read(const struct vcs_group *group, struct vcs_slot *slot, u64 read);

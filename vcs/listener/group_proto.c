@@ -180,15 +180,15 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 	struct vcs_listener_state *st;
 	int err = -ESHUTDOWN;
 
-	/* A node with a pending or completed fence must not join a group. */
+	/* An incarnation that is fenced or waiting to be fenced must not join a group. */
 	if (!vcs_fence_list_find(vcs_cluster_fence_list_locked(cluster), from->nodeid,
 				 from->incarnation))
 		err = vcs_groups_join(cluster->groups, name, wire->level,
 				      wire->storage_fence_ok, from->nodeid,
 				      from->incarnation, listener);
 	/*
-	 * Reject a local listener only after -EINVAL or -ENOSPC. After any other error, the
-	 * listener's join request has already taken effect or will be sent again.
+	 * Reject a local listener only if its join failed with -EINVAL or -ENOSPC. With any other
+	 * error, the listener's join request has already taken effect or will be sent again.
 	 */
 	if ((err != -EINVAL && err != -ENOSPC) || from->nodeid != cluster->local_nodeid)
 		return;
@@ -478,9 +478,9 @@ int vcs_groups_setup(struct vcs_cluster *cluster)
 }
 
 /*
- * The payload of one GROUP_JOIN, GROUP_LEAVE or GROUP_STEPS message. One message serves several
- * listeners, because a node has a listener per filesystem. Requests accumulate while the previous
- * batch is in flight, and those that do not fit go in a later batch.
+ * The payload of one GROUP_JOIN, GROUP_LEAVE or GROUP_STEPS message. The requests of several
+ * listeners are batched, because a node has one listener per filesystem. Requests accumulate while
+ * the previous batch is in flight, and those that do not fit go in a later batch.
  */
 struct group_batch {
 	u8 data[900];
@@ -565,9 +565,9 @@ static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_
 }
 
 /*
- * Return false if this node has a pending fence, or if an earlier local listener with the same name
- * has not left @group yet. In both cases the members would ignore a join request, and this node
- * would resend the request endlessly.
+ * Return false if this node is the target of a pending fence, or if an earlier local listener with
+ * the same name has not left @group yet. In both cases the members would ignore a join request, and
+ * this node would resend the request endlessly.
  */
 static bool may_request_join_locked(struct vcs_cluster *cluster, struct vcs_group *group)
 {

@@ -6,7 +6,7 @@
 #include "core/cluster.h"
 
 int vcs_listeners_setup(struct vcs_cluster *cluster);
-/* Cancel the timeout work after the cluster has ended. Call without cluster.lock. */
+/* Cancel the timeout work at the end of teardown. Call without cluster.lock. */
 void vcs_listeners_shutdown(struct vcs_cluster *cluster);
 
 /* Cancel pending start() calls, after a change of view, quorum or provider state. */

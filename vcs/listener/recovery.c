@@ -113,7 +113,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
  * itself if a local listener times out, or requests a fence of a member that fails to stop.
  *
  * The timeout work holds a cluster reference while queued, and requeues itself as long as any
- * listener can time out. The work is never queued after the cluster has ended, so
+ * listener can time out. The work is never queued once the cluster state is VCS_CLUSTER_LEFT, so
  * vcs_listeners_shutdown() needs to cancel it only once.
  */
 
@@ -219,8 +219,8 @@ static void listener_report_timeout_locked(struct vcs_listener_state *st)
 }
 
 /*
- * True if the timed-out listener @st is itself what blocks its group. False for a starting listener
- * whose start() has returned, because that listener may be waiting for another node.
+ * True if the timed-out listener @st is the cause of its group's stall. False if @st is still
+ * starting but its start() has returned, because @st may then be waiting for another node.
  */
 static bool listener_is_blocking_group(const struct vcs_listener_state *st)
 {
@@ -228,9 +228,9 @@ static bool listener_is_blocking_group(const struct vcs_listener_state *st)
 }
 
 /*
- * For each listener that has timed out, log the timeout or request a fence of the member that the
- * listener is waiting for. Returns the delay until the next check in ms, or 0 if no further check
- * is needed.
+ * Handle each listener that has timed out. If the listener is waiting for its consumer, log the
+ * timeout. If it is waiting for another member to stop, request a fence of that member. Returns the
+ * delay until the next check in ms, or 0 if no further check is needed.
  */
 static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
 {
@@ -363,7 +363,7 @@ static void log_recovered_nodes_locked(const struct vcs_listener_state *st)
 /*
  * True if a group message must be delivered before @call. Recovery messages precede finish(), and
  * ordinary messages precede stop(). A stop() that aborts a recovery does not wait for that
- * recovery's messages. No message has to precede start(), or any call to an inactive listener.
+ * recovery's messages. Always false for start(), and for an inactive listener.
  */
 static bool must_deliver_message_first_locked(const struct vcs_listener_state *st,
 					      enum vcs_call call)
@@ -611,9 +611,9 @@ void vcs_listeners_advance_recovery_locked(struct vcs_cluster *cluster)
 
 	lockdep_assert_held(&cluster->lock);
 	/*
-	 * Once this node is leaving or about to be evicted, send no more progress reports or group
-	 * leaves. After an eviction, the other members must treat the node as failed and recover
-	 * its state (safety.rst, G6).
+	 * Once this node is leaving or about to be evicted, send no more progress reports or
+	 * GROUP_LEAVE messages. After an eviction, the other members must treat the node as failed
+	 * and recover its state (safety.rst, G6).
 	 */
 	if (cluster->leaving || cluster->self_evict_reason)
 		return;

@@ -58,8 +58,9 @@ struct vcs_listener_state {
 	struct work_struct work;	/* runs callbacks; holds a reference while queued */
 	struct lockdep_map calls;	/* lockdep annotation, held across callbacks */
 	/*
-	 * Until @cluster is set, on the waiting list and protected by waiting_lock. Afterwards on
-	 * the cluster's list, or empty if the listener was rejected or has unregistered.
+	 * Until @cluster is set, @node is on the waiting list, under waiting_lock. Afterwards,
+	 * @node is on the cluster's list, or is unlinked if the listener was rejected or has
+	 * unregistered.
 	 */
 	struct list_head node;
 
@@ -154,9 +155,9 @@ struct vcs_slot *vcs_find_local_slot_locked(struct vcs_cluster *cluster,
 					    struct vcs_group **group);
 /* Queue the listener's work to invoke any pending callbacks. */
 void vcs_listener_queue_work_locked(struct vcs_listener_state *st);
-/* Remove the listener from its cluster's list. Call only when the consumer has ended its I/O. */
+/* Remove the listener from its cluster's list. Call only once the consumer has stopped all I/O. */
 void vcs_listener_detach_locked(struct vcs_listener_state *st);
-/* Queue ended() with @error, unless the listener has already ended. */
+/* Queue ended() with @error, unless ended() has already been queued or called. */
 void vcs_listener_queue_ended_cb_locked(struct vcs_listener_state *st, int error);
 /* Reject a listener that has never started: log the reason, detach it, and queue its ended(). */
 void vcs_listener_reject_locked(struct vcs_listener_state *st, int error);

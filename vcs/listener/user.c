@@ -70,7 +70,7 @@ struct vcs_user {
 	unsigned long pending;		/* unacknowledged callbacks: BIT(enum vcs_listener_cb) */
 	enum vcs_listener_cb unacked;	/* callback fetched but not yet acknowledged */
 	u64 number;			/* sequence number of the last callback fetched */
-	const struct vcs_change *change;	/* from start(); valid until the start ends */
+	const struct vcs_change *change;	/* from start(); valid until completed or aborted */
 	u32 from;
 	const void *data;		/* group message; valid until the client acknowledges it */
 	size_t len;
@@ -337,7 +337,7 @@ static void user_unregister_or_evict_on_timeout(struct vcs_user *user)
 }
 
 /*
- * True if the client timeout is running: the listener has not ended, and either no client is
+ * True if the client timeout is running: ended() has not been called, and either no client is
  * attached or a callback is pending. A pending cluster_changed callback does not count, because it
  * delays no other member.
  */
@@ -358,7 +358,7 @@ static void user_watchdog_work(struct work_struct *work)
 	user->idle_ticks = waiting ? user->idle_ticks + 1 : 0;
 	timed_out = user->idle_ticks > WATCHDOG_TICKS;
 	if (waiting && !timed_out) {
-		/* Notify the client again, in case its fetch failed for lack of memory. */
+		/* Notify the client again, in case it failed to fetch the callback with -ENOMEM. */
 		user_retry_notify_locked(user);
 		user_start_watchdog_locked(user);
 	}
@@ -579,7 +579,7 @@ static struct vcs_user *client_get_and_lock(u64 cookie)
 	if (!found)
 		return NULL;
 	mutex_lock(&found->client_lock);
-	/* Recheck under the lock: the client may have left or been replaced. */
+	/* Recheck under the lock: the client may have detached or been replaced. */
 	if (found->listener.state && READ_ONCE(found->cookie) == cookie) {
 		found->idle_ticks = 0;
 		return found;

@@ -24,7 +24,7 @@ struct vcs_user_options {
 	bool storage_fence_ok;		/* see struct vcs_listener */
 	bool self_fence;		/* see struct vcs_listener */
 	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
-	/* the client's exit requires recovery, provided it has fetched a start callback */
+	/* once the client has fetched a start callback, its state needs recovery if it exits */
 	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
 };
@@ -72,7 +72,7 @@ void vcs_user_retry_notify(u64 cookie);
 int vcs_user_complete_stop(u64 cookie);
 int vcs_user_complete_start(u64 cookie, u64 seq, int error);
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len);
-/* Set whether the client has state that needs recovery. If not, the client may exit freely. */
+/* Set whether the client has state that needs recovery. If not, its exit causes no fence. */
 int vcs_user_set_dirty(u64 cookie, bool dirty);
 /* Record what the client is waiting for, for administrators. An empty @cause clears the text. */
 int vcs_user_set_waiting_for(u64 cookie, const char *cause);

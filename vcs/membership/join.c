@@ -267,7 +267,7 @@ static int cluster_apply_join_request(struct vcs_cluster *cluster,
 	return cluster_setup_subsys(cluster);
 }
 
-/* Returns the errno with which joining @cluster fails because @other has the same name. */
+/* Returns the error for a join of @cluster when @other already uses the same name. */
 static int name_conflict_errno(const struct vcs_cluster *cluster,
 			       const struct vcs_cluster *other)
 {
@@ -332,8 +332,8 @@ int __vcs_join_cluster(struct net *net, const struct vcs_join_request *request,
 	err = cluster_apply_join_request(cluster, request, bad_opt, bad_opt_len);
 	if (!err) {
 		/*
-		 * Allow no reclaim I/O under vn->lock: such I/O may wait for a fence, and
-		 * completing the fence needs the lock.
+		 * Memory reclaim must not do I/O while vn->lock is held. The I/O may wait for a
+		 * fence, and the fence cannot complete without that lock.
 		 */
 		noio = memalloc_noio_save();
 		mutex_lock(&vn->lock);

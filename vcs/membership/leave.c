@@ -6,17 +6,18 @@
  * listeners, atomically with the check for stateful listeners. leave_work then shuts down the
  * subsystems, calls the provider's leave() and releases the provider. Once no stateful listener
  * remains, the cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from
- * sysfs. If there are stateful listeners, the provider leaves first, so that the other members see
- * this node fail, and the cluster name stays in use until those listeners have unregistered.
+ * sysfs. If there are stateful listeners, the provider leaves without waiting for them, so that the
+ * other members see this node fail. The cluster name then stays in use until those listeners have
+ * unregistered.
  *
  * A clean leave is deferred by up to LEAVE_SYNC_MS while a state transfer to a new member is in
  * progress, or while the GROUP_LEAVE of a withdrawn listener has not been delivered. Meanwhile this
  * node remains a member, but accepts neither new listeners nor joining nodes.
  *
- * An ended cluster and its log are kept, so that an administrator can investigate an eviction. The
- * ended cluster is dropped when a cluster of that name is joined again, when newer ended clusters
- * fill the list, or when its namespace exits. An ended cluster is visible only to queries, and does
- * not pin the module.
+ * After teardown, the cluster object and its log are kept on the list vcs_net.ended, so that an
+ * administrator can investigate an eviction. The object is dropped when this node joins a cluster
+ * of that name again, when newer entries fill the list, or when the namespace exits. An object on
+ * that list is visible only to queries, and does not pin the module.
  *
  * Locking: cluster.lock protects the flags and the state. vcs_net.lock, taken first, protects the
  * lists, which hold a reference to each cluster. The provider is called with neither lock held.
@@ -157,8 +158,8 @@ void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
 	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
 	/*
-	 * If the other members must recover this node's state, leave so that they see a failure and
-	 * fence this node (safety.rst, G6).
+	 * If the other members must recover this node's state, make the leave look like a failure,
+	 * so that they fence this node (safety.rst, G6).
 	 */
 	if (stateful || cluster->self_evict_reason ||
 	    vcs_groups_have_pending_withdrawal_locked(cluster))
@@ -177,7 +178,10 @@ void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
 
 static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 {
-	/* A deferred leave queues leave_work, which must not run during the provider's join(). */
+	/*
+	 * Do not defer the leave while the provider's join() is running: deferring queues
+	 * leave_work, which must not run during join().
+	 */
 	if (!force && !cluster->joining &&
 	    cluster->state == VCS_CLUSTER_MEMBER && leave_must_wait_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
@@ -192,7 +196,7 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 
 /*
  * Queues or wakes leave_work in three cases: this node must evict itself; a deferred leave has no
- * more state to send; or the last stateful listener of an evicted cluster has unregistered.
+ * more state to send; or this node was evicted and its last stateful listener has unregistered.
  */
 static void leave_kick_work_if_needed_locked(struct vcs_cluster *cluster)
 {
@@ -369,7 +373,7 @@ static bool cluster_try_enter_left_state(struct vcs_cluster *cluster, bool net_e
 }
 
 /*
- * Sets the state to VCS_CLUSTER_LEFT and moves @cluster to the list of ended clusters. Both happen
+ * Sets the state to VCS_CLUSTER_LEFT and moves @cluster to the list vcs_net.ended. Both happen
  * under vn->lock, so that a join triggered by the state event finds the cluster name free. Does
  * nothing if stateful listeners remain.
  * @net_exiting: the namespace is exiting; proceed even if stateful listeners remain

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Cluster teardown, and the list of ended clusters. */
+/* Cluster teardown, and the list of clusters that this node has left (vcs_net.ended). */
 #ifndef _VCS_LEAVE_H
 #define _VCS_LEAVE_H
 
 #include "core/cluster.h"
 
-/* Returns the ended cluster named @name, or NULL. Takes no reference. */
+/* Returns the cluster @name if this node has left it, otherwise NULL. Takes no reference. */
 struct vcs_cluster *vcs_find_ended_cluster_locked(struct vcs_net *vn, const char *name);
 void vcs_del_ended_cluster_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
-/* Like vcs_cluster_get(), but also finds a cluster that has ended. */
+/* Like vcs_cluster_get(), but also finds a cluster that this node has left. */
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
 void vcs_ended_list_clear(struct vcs_net *vn);
 
-/* Makes vcs_wait_for_reboot_blockers() wait for @cluster to end. False if it already does. */
+/* Makes vcs_wait_for_reboot_blockers() wait for @cluster's teardown. False if already added. */
 bool vcs_reboot_blocker_add(struct vcs_cluster *cluster);
-/* Undoes vcs_reboot_blocker_add(). Called when @cluster has ended or its leave was refused. */
+/* Undoes vcs_reboot_blocker_add(). Called after teardown, or if the leave was refused. */
 void vcs_reboot_blocker_del(struct vcs_cluster *cluster);
 void vcs_wait_for_reboot_blockers(unsigned int timeout_ms);
 
@@ -30,7 +30,7 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force);
  * Begins teardown: rejects further upcalls and new listeners, and queues leave_work, which
  * completes the teardown. If there are stateful listeners, they are evicted and the other members
  * see this node fail, regardless of @how. Otherwise the state becomes LEAVING. Does nothing if
- * teardown has begun.
+ * teardown has already begun.
  */
 void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
 				       enum vcs_leave_how how, int error,

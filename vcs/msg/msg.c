@@ -43,7 +43,7 @@
 struct vcs_outbox {
 	struct vcs_cluster *cluster;
 	struct delayed_work work;
-	struct delayed_work evict_work;	/* expires DIVERGED_REPORT_MS after a divergence */
+	struct delayed_work evict_work;	/* runs DIVERGED_REPORT_MS after a divergence */
 	spinlock_t lock;		/* protects @stopped */
 	bool stopped;
 	mempool_t *pool;

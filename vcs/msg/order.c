@@ -13,8 +13,8 @@
  *   two members sends another message. That is early enough, because every member of a group sends
  *   a message before a recovery starts, and another before it finishes.
  * - The history, a digest of the messages of all earlier views. The history reveals that members
- *   delivered different messages before a view change, such as the last messages of a failed node.
- *   A new member adopts the first nonzero history that it receives.
+ *   delivered different messages before a view change, for example if only some got a failed
+ *   node's last messages. A new member adopts the first nonzero history that it receives.
  *
  * Digests are cumulative. A message may be delayed for so long that the receiver no longer has its
  * own digest for the same position in the message order. The check is then skipped, but a later

@@ -2,10 +2,10 @@
 /*
  * Rules for state transfer: whether a view needs a transfer, and which member sends the state.
  *
- * The state is the replicated fence list and groups. A member has the state if it formed the
- * cluster or has received a SYNC_END since it joined. If all members of a view have the state, no
- * transfer is needed. Otherwise the sender is the oldest member, which is the member with the
- * lowest (joined_generation, nodeid).
+ * The replicated state consists of the fence list and the groups. A member has the state if it
+ * formed the cluster or has received a SYNC_END since it joined. If all members of a view have the
+ * state, no transfer is needed. Otherwise the sender is the oldest member, which is the member with
+ * the lowest (joined_generation, nodeid).
  *
  * All members reach the same decision from the views alone, because all members have delivered the
  * same messages before each view. Any SYNC_END that one member received was also received by all

@@ -125,7 +125,7 @@ definitions:
         doc: This node was evicted; listeners must unregister.
       -
         name: left
-        doc: The cluster has ended on this node.
+        doc: The local node has left the cluster; teardown is complete.
   -
     type: enum
     name: node-state
@@ -158,8 +158,8 @@ definitions:
     name: link-state
     name-prefix: vcs-link-
     doc: |
-      How well the packets of a node reach the local node over one link,
-      compared with its other links.
+      The health of one link from a peer to the local node, relative to the
+      other links from that peer.
     entries:
       -
         name: unknown
@@ -257,7 +257,7 @@ definitions:
         doc: No node has taken on the fence operation yet.
       -
         name: claimed
-        doc: One node, the actor, is attempting the fence.
+        doc: One node, the fence actor, is attempting the fence.
       -
         name: fenced
         doc: The fence succeeded; recovery may proceed.
@@ -310,9 +310,9 @@ definitions:
     name: disk-state
     name-prefix: vcs-disk-state-
     doc: |
-      The state of a disk in the disk list. A disk that is added online is first
-      registering, then activating, then active. One that is removed is first
-      removing, then unregistering.
+      The state of a disk in the disk list. A disk that is added online passes
+      through the states registering, activating and active. A disk that is
+      removed passes through the states removing and unregistering.
     entries:
       -
         name: active

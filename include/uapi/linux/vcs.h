@@ -41,7 +41,8 @@ enum {
  * @VCS_CLUSTER_SUSPENDED: The provider is disconnected, and may recover.
  * @VCS_CLUSTER_LEAVING: The local node is leaving.
  * @VCS_CLUSTER_EVICTED: This node was evicted; listeners must unregister.
- * @VCS_CLUSTER_LEFT: The cluster has ended on this node.
+ * @VCS_CLUSTER_LEFT: The local node has left the cluster; teardown is
+ *   complete.
  */
 enum vcs_cluster_state {
 	VCS_CLUSTER_LOADING,
@@ -77,8 +78,8 @@ enum vcs_nodelist_state {
 };
 
 /**
- * enum vcs_link_state - How well the packets of a node reach the local node
- *   over one link, compared with its other links.
+ * enum vcs_link_state - The health of one link from a peer to the local node,
+ *   relative to the other links from that peer.
  * @VCS_LINK_UNKNOWN: No link delivers packets, or the two nodes do not share
  *   this link.
  * @VCS_LINK_UP: The link delivers packets.
@@ -154,7 +155,7 @@ enum vcs_group_phase {
 /**
  * enum vcs_fence_state - The progress of a fence.
  * @VCS_FENCE_PENDING: No node has taken on the fence operation yet.
- * @VCS_FENCE_CLAIMED: One node, the actor, is attempting the fence.
+ * @VCS_FENCE_CLAIMED: One node, the fence actor, is attempting the fence.
  * @VCS_FENCE_FENCED: The fence succeeded; recovery may proceed.
  * @VCS_FENCE_STORAGE_FENCED: The node has lost storage access, but may still
  *   be running.
@@ -201,8 +202,9 @@ enum vcs_unfence_state {
 
 /**
  * enum vcs_disk_state - The state of a disk in the disk list. A disk that is
- *   added online is first registering, then activating, then active. One that
- *   is removed is first removing, then unregistering.
+ *   added online passes through the states registering, activating and active.
+ *   A disk that is removed passes through the states removing and
+ *   unregistering.
  * @VCS_DISK_STATE_ACTIVE: Fences cover the disk, and filesystems may use it.
  * @VCS_DISK_STATE_REGISTERING: The nodes are being unfenced on the disk;
  *   fences ignore it.

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Verify that each read of the shared disk returned the last write. In tests/cluster:
 
-    python3 -m checker.answers LOG         exits with 1 if a read did not
+    python3 -m checker.answers LOG         exits with 1 if a read returned wrong data
     python3 -m checker.answers LOG BYTE    lists all requests for this byte
 
 If the reads are correct, a host that saw other data got that data from its own kernel or from QEMU.

@@ -131,7 +131,7 @@ class History:
                                 bytes(data[at:at + BLOCK]), fua)
 
     def flush(self, host):
-        """Make the host's earlier writes durable. A driver without FUA sends a flush instead."""
+        """Make the host's earlier writes durable. Drivers that lack FUA use a flush for this."""
         for entry in self.volatile.pop(host, ()):
             entry.durable = True
 

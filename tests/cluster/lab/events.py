@@ -42,7 +42,7 @@ class EventLog:
         return event
 
     def select(self, matcher, nodeid=None, source=None, since=0):
-        """Return the events for whose text matcher() returns a true value."""
+        """Return each event for which matcher(event.text) is true."""
         return [event._replace(match=match) for event in self.events[since:]
                 if nodeid in (None, event.nodeid) and source in (None, event.source)
                 and (match := matcher(event.text))]
@@ -67,7 +67,7 @@ class EventLog:
         return found[count - 1]
 
     def tail(self, nodeid, lines=6, sources=8):
-        """Return the last lines of each recent event source, so that each source is represented."""
+        """Return the last few lines from each of the most recently active event sources."""
         by_source = {}
         for event in reversed(self.find('', nodeid)):
             by_source.setdefault(event.source, []).append(event)

@@ -144,7 +144,7 @@ class Host:
         return self.agent.start(command)
 
     def spawn(self, command, source):
-        """Like start(), and log each line of its output as an event."""
+        """Like start(), but also log each line of the command's output as an event."""
         return self.agent.start(command, source)
 
     def run(self, command, timeout=60):

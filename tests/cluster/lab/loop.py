@@ -29,7 +29,7 @@ class Task(greenlet.greenlet):
 
 
 class Loop:
-    """The event loop. patience multiplies all timeouts, for slow kernels.
+    """The event loop. All timeouts are multiplied by `patience`, to allow for slow kernels.
 
     Without a virtual clock, slowdown is the number of real seconds per second of lab time.
     """

@@ -71,7 +71,7 @@ def build(kernel, name, with_fixes=True, test_patch=None):
     module = cache / f'{name}-{key.hexdigest()[:12]}.ko'
     with support.locked(cache / f'{name}.lock'):
         if not module.exists():
-            # The same path for every build lets ccache reuse the objects.
+            # Use the same path for every build, so that ccache can reuse the objects.
             work = cache / name
             shutil.rmtree(work, ignore_errors=True)
             if name == 'dlm' and with_fixes and not test_patch:

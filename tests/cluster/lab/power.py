@@ -2,8 +2,8 @@
 """The lab's power switch, which guest/fence_lab controls.
 
 "off" succeeds only when the target is dead, its last write has reached the
-disk, and the disk's log has the mark "off 3 by 1". A write of node 3 after
-that mark proves that the switch lied.
+disk, and the disk's log has the mark "off 3 by 1". A write of node 3 after that
+mark proves that the "off" reply was false.
 
 Each action is logged as two events with the source "power", on the requesting
 node: "off 3 requested" and "off 3 replied ok". Status queries, which vcs-fenced

@@ -29,7 +29,7 @@ class UmlHost(Host):
         return (realtime_ns - self._epoch_ns) / 1e9
 
     def _calibrate_clocks(self, connection):
-        """In real time, also measure CLOCK_REALTIME, which loses a few ticks during the boot."""
+        """In real-time mode, also calibrate CLOCK_REALTIME, which loses a few ticks during boot."""
         super()._calibrate_clocks(connection)
         if self.lab.mode == 'virtual':
             return
@@ -64,9 +64,9 @@ class UmlHost(Host):
         cpus = sorted(os.sched_getaffinity(0))
         if lab.needs.cpus == 1:
             cpus = [cpus[self.nodeid % len(cpus)]]
-        # setarch -R: with address randomization, the heap could overlap the host's memory.
-        # exec -a: User-mode Linux reboots by executing argv[0], so a nonexistent path makes a
-        # reboot exit.
+        # setarch -R disables address randomization, which could make the heap overlap the host's
+        # memory. exec -a sets argv[0] to a nonexistent path. User-mode Linux reboots by executing
+        # argv[0], so the process exits instead of rebooting.
         args = ['taskset', '-c', ','.join(map(str, cpus)), 'setarch', '-R', 'bash', '-c',
                 f'ulimit -c 0; LD_PRELOAD={process.BUILD}/uml_preload.so exec -a /reboot "$@"',
                 'bash', self.kernel.image, f'mem={lab.memory}M',

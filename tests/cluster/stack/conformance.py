@@ -178,7 +178,7 @@ def start_message_flood(members):
 
 
 def verify_message_flood(members, since):
-    """Verify that every member receives all messages of these members, in the same order."""
+    """Verify that every member receives the messages of all members, in the same order."""
     with must('deliver every message to every member'):
         for member, sender in itertools.product(members.values(), members):
             member.wait_for(f'from {sender}: flood 1$', since, 10 * PATIENCE)

@@ -4,8 +4,9 @@
 Starting fio costs more than all of its I/O in a test, so each host runs a
 single fio process for all phases, until the host fails.
 
-Each block is filled with its offset and with the number of a generation. A
-reader expects one generation, so it also rejects intact data that is outdated.
+Each block is filled with its offset and with a generation number, which
+identifies the write pass. A reader expects one generation, so it also rejects
+intact data that is outdated.
 """
 
 import typing

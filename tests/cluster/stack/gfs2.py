@@ -154,7 +154,7 @@ def wait_reported(node, command, text, timeout=60):
 
 
 def wait_fault_reported(nodes, fault, deadline):
-    """Verify that "vcsctl status" on each node names the fault by the deadline.
+    """Verify that, before the deadline, "vcsctl status" on each node reports the fault.
 
     Also verify that "vcsctl check" on the first node fails because of the fault.
     """

@@ -81,7 +81,7 @@ def migrate_command(name, target, options=''):
 
 
 class Hypervisors:
-    """A running cluster of libvirt hosts. counts maps each guest's name to its output lines."""
+    """A running cluster of libvirt hosts. `counts` maps each guest's name to its output lines."""
 
     def __init__(self, lab, storage=filesystems.Filesystems):
         self.lab = lab

@@ -188,7 +188,7 @@ def disk_loss(soak, victim):
 
 
 def hang(soak, victim):
-    """Hang the host. softdog hangs with it, so reset the host as a hardware watchdog would."""
+    """Hang the host, then reset it as a hardware watchdog would. softdog hangs with the host."""
     soak.lab.hosts[victim].pause(clock_runs=True)
     soak.lab.sleep(WATCHDOG)
     soak.lab.hosts[victim].kill()
@@ -271,8 +271,9 @@ class StallObserver:
             job = self.lab.hosts[nodeid].start('exec vcsctl status lab')
             self.lab.wait_until(lambda job=job: not job.running, 60, 'vcsctl status')
             answered = self.lab.now()
-            # Writers still wait for their locks briefly after a wait cause has cleared. Check
-            # the status output only if the same stall persists WRITES_AFTER_VIEW seconds later.
+            # After a wait cause has cleared, writers may need a moment more to get their locks.
+            # Check the status output only if the same stall persists WRITES_AFTER_VIEW seconds
+            # later.
             self.lab.sleep(WRITES_AFTER_VIEW)
             if self._oldest_sync_time(nodeid) == last_line:
                 self._record_wait_cause(nodeid, answered, last_line, job.text())
@@ -457,10 +458,11 @@ class IscsiSoak(Soak):
 
 
 class NvmeSoak(Soak):
-    """A soak test with one filesystem on nvmet. It runs in real time, so checks only event order.
+    """A soak test with one filesystem on nvmet. It checks the order of events, not timing.
 
-    nvmet logs no writes, but the lab's disk server behind it does. Only a failing node writes to
-    the last block, and the server's log gets a mark as soon as a survivor reports the fence.
+    The test runs in real time. nvmet logs no writes, but the lab's disk server behind nvmet does.
+    Only a failing node writes to the last block, and the server's log gets a mark as soon as a
+    survivor reports the fence.
     """
 
     LAST_BLOCK = (DISK_MIB << 20) - 4096

@@ -22,7 +22,7 @@ INITIATOR = initramfs.packaged_programs('iscsi', 'iscsid', 'iscsiadm', 'dmsetup'
 TGT = initramfs.packaged_programs('tgt', 'tgtd', 'tgtadm')
 
 ADD_ADDRESSES = 'for net in 78 79; do ip address add 10.$net.0.$NODEID/24 dev eth0; done'
-# Set up LIO. Disable emulate_tas, or an abort would wait for the failed host to acknowledge it.
+# Set up LIO. Disable emulate_tas, or an abort would wait for a reply from the failed host.
 SERVE_LIO = '''set -e
     modprobe -a configfs target_core_iblock iscsi_target_mod
     mount -t configfs config /sys/kernel/config

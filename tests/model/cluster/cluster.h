@@ -29,7 +29,7 @@ struct cluster_config {
 	uint64_t (*network_ns)(void);	/* delay of a message or a view, per hop */
 	uint64_t (*detection_ns)(void);	/* from a join or failure to the next view */
 	uint64_t (*fence_ns)(void);	/* duration of a fence attempt */
-	uint64_t (*eviction_ns)(void);	/* from removal to eviction of an isolated node */
+	uint64_t (*eviction_ns)(void);	/* time until a removed node reports its eviction */
 	/* Probability, per mille, that a fence is a storage fence if the core allows one. */
 	uint32_t storage_fences;
 	/* Optional. Called when the node has left the cluster and is not self-fencing. */

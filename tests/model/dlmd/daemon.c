@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The vcs-dlmd process: its service manager, the handover to a new program,
- * and the system calls that only this daemon makes.
+ * The simulated vcs-dlmd process: its service manager, the handover to a new executable, and the
+ * system calls that only this daemon makes.
  */
 #include <libvcs.h>
 #include <linux/netlink.h>

@@ -137,7 +137,10 @@ static bool poll_status_of_all_members(struct lockspace *ls, uint64_t seq, unsig
 	return true;
 }
 
-/* Wait for all members to reach @status. The lowest node ID polls them; the others poll it. */
+/*
+ * Waits for all members to reach @status. The member with the lowest node ID polls all members, and
+ * every other member polls that member.
+ */
 static bool recovery_barrier(struct lockspace *ls, uint64_t seq, unsigned int status)
 {
 	ls->status |= status;
@@ -348,7 +351,7 @@ static void check_dlm_start_is_safe(const struct lockspace *ls)
 	const struct lockspace *other;
 	unsigned int i;
 
-	/* GFS2 must block its locks until the journals have been replayed (safety.rst, S9). */
+	/* GFS2 must not use its locks until the journals have been replayed (safety.rst, S9). */
 	if (fs->joined && !fs->first && fs->state < WITHDRAWING && !fs->blocked)
 		model_fail("node %u starts the DLM of %s, but GFS2 has not blocked its locks",
 			   ls->node->nodeid, ls_names[ls->number]);
@@ -556,7 +559,10 @@ static bool modes_conflict(enum lock_mode a, enum lock_mode b)
 	return a && b && (a == MODE_EXCLUSIVE || b == MODE_EXCLUSIVE);
 }
 
-/* Returns the lockspace on the node that masters @lock; NULL if recovering or unreachable. */
+/*
+ * Returns the lockspace on the node that masters @lock. Returns NULL if the master is unreachable,
+ * or if either node is in DLM recovery.
+ */
 static struct lockspace *find_lock_master(struct lockspace *ls, unsigned int lock)
 {
 	struct lockspace *master;
@@ -592,8 +598,8 @@ static int check_lock_grantable(struct lockspace *ls, unsigned int lock, enum lo
 }
 
 /*
- * Fails the run if another node holds @lock in a conflicting mode, even if the master is unaware of
- * that.
+ * Fails the run if another node holds @lock in a conflicting mode, even if the lock's master does
+ * not know of that holder.
  */
 static void check_lock_conflicts(const struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {

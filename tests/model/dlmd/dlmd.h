@@ -20,7 +20,7 @@ enum lock_mode { MODE_NONE, MODE_SHARED, MODE_EXCLUSIVE };
 /* The DLM locks of a filesystem. */
 enum {
 	LOCK_CONTROL,		/* guards the set of journals to replay */
-	LOCK_MOUNTED,		/* shared by all nodes that have mounted */
+	LOCK_MOUNTED,		/* held shared by each node that has the filesystem mounted */
 	LOCK_JOURNAL,
 	LOCK_BLOCK = LOCK_JOURNAL + JOURNALS,
 	LOCKS = LOCK_BLOCK + BLOCKS
@@ -69,7 +69,7 @@ struct lockspace {
 	bool recovering;	/* the recovery thread is running a recovery */
 	bool recovered;		/* at least one recovery has completed */
 	uint64_t seq;		/* incremented by each stop and start */
-	uint64_t started;	/* VCS recovery of the last start; 0: stopped */
+	uint64_t started;	/* VCS recovery number at the last start; 0: stopped */
 	struct {
 		bool exists;	/* a start is queued for the recovery thread */
 		uint64_t seq;
@@ -123,7 +123,7 @@ struct gfs2 {
 	bool first;				/* first mounter, which replays all journals */
 	bool blocked;				/* GFS2 must not use its locks */
 	bool frozen;				/* the last thaw left a glock frozen */
-	bool freezing;		/* appears frozen, so vcs-dlmd replays the journals itself */
+	bool freezing;		/* sysfs "freeze" reads 1, so vcs-dlmd replays journals itself */
 	bool unblocked;				/* unblocked by the daemon, not blocked since */
 	bool work_pending, work_running;	/* state of the control task */
 	uint32_t failed[JOURNALS];	/* per journal: DLM generation when its owner failed */
@@ -157,7 +157,7 @@ extern const char *const ls_names[LOCKSPACES];
 
 /* main.c */
 extern bool faults_over;
-extern bool reloads_over;	/* stop sending SIGHUP, which keeps postponing link resets */
+extern bool reloads_over;	/* send no more SIGHUPs: each reload postpones link resets */
 
 /* daemon.c */
 void daemon_start(struct node *node);

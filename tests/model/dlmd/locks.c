@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Programs that take POSIX locks, and /dev/dlm_plock as in fs/dlm/plock.c of
- * Linux 6.1. Also replaces tools/vcs-dlmd/procfs.c.
+ * Simulates programs that take POSIX locks, and /dev/dlm_plock as implemented in fs/dlm/plock.c of
+ * Linux 6.1. This file also replaces tools/vcs-dlmd/procfs.c.
  */
 #include <errno.h>
 #include <stdlib.h>

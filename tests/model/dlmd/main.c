@@ -75,9 +75,9 @@ static void power_off_after_leave(struct cluster_node *host)
 
 /*
  * Returns a random scheduling latency. Most latencies are short, because races show up when one
- * task is slow and the others are fast. A leaving daemon waits only a limited time for its peers to
- * stop their DLMs. The maximum is lower during the final unmounts, so that several delays in a row
- * cannot exceed that time.
+ * task is slow and the others are fast. The maximum latency is lower during the final unmounts: a
+ * leaving daemon has a timeout for its peers to stop their DLMs, and several delays in a row must
+ * not exceed that timeout.
  */
 static uint64_t random_latency(void)
 {
@@ -122,7 +122,10 @@ static bool any_other_node_is_reachable(const struct node *node)
 
 static void inject_fault(struct node *node, struct gfs2 *fs)
 {
-	/* A withdrawal (fault 3) needs a mounted filesystem. Few are, so raise its probability. */
+	/*
+	 * A withdrawal (fault 3) needs a mounted filesystem, so favour that fault if @fs is
+	 * mounted.
+	 */
 	uint32_t fault = fs->state == MOUNTED && random_chance(300) ? 3 : random_below(6);
 	struct node *other;
 
@@ -232,8 +235,8 @@ static void wait_for_all_fs(fs_test_fn test, const char *what)
 }
 
 /*
- * Returns true if @fs is mounted, and retries a refused mount. Ignores a mount on a node that is
- * isolated or whose daemon was killed, because that node is about to reboot.
+ * Returns true if @fs is mounted, and retries a refused mount. Returns false if the node is
+ * isolated or its daemon was killed, because that node is about to reboot.
  */
 static bool poll_mounted_and_retry(struct gfs2 *fs)
 {
@@ -278,7 +281,7 @@ static void expect_io_progress(fs_test_fn test)
 	wait_for_all_fs(test, "making progress with writes and POSIX locks");
 }
 
-/* Blocks a DLM port. The other nodes must resume I/O after at most one node has been evicted. */
+/* Blocks a DLM port, and checks that I/O resumes and that at most one node is evicted. */
 static void check_blocked_port_recovery(void)
 {
 	struct node *node = &nodes[random_below(NODES)], *other;
@@ -306,7 +309,7 @@ static bool no_copy_mount_in_progress(struct gfs2 *fs)
 	return !fs->on_copy || !fs->node->host->on || fs->state != MOUNTING;
 }
 
-/* Unmounts all copies of a disk, which would keep the other nodes from mounting the original. */
+/* Unmounts all disk copies, because a mounted copy keeps other nodes from mounting the original. */
 static void unmount_disk_copies(void)
 {
 	wait_for_all_fs(no_copy_mount_in_progress, "mounted or refused");
@@ -536,7 +539,8 @@ static void journal_is_replayed_after_control_lock_master_fails(uint64_t seed)
 
 /*
  * No surviving daemon can write to the disk, so none can replay the journal. The survivors must
- * neither resume nor reboot until the administrator has restored write access on one survivor.
+ * wait, without resuming or rebooting, until the administrator restores write access on one of
+ * them.
  */
 static void gfs2_stays_blocked_until_journal_can_be_replayed(uint64_t seed)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Each filesystem has one copy, such as a snapshot, which a node may mount by mistake. vcs-dlmd
- * distinguishes the copy from the original by a marker that it writes to the disk. In the model,
- * the copy has its own marker but shares the original's blocks and journals. Replaces
+ * The disk of each filesystem has one copy, such as a snapshot, which a node may mount by mistake.
+ * vcs-dlmd distinguishes the copy from the original by writing a marker to the disk. In the model,
+ * the copy has its own marker but shares the original's blocks and journals. This file replaces
  * disk_marker.c.
  */
 #include <errno.h>

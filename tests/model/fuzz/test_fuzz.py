@@ -16,7 +16,7 @@ import support
 @pytest.mark.parametrize('variant', [pytest.param(15, marks=pytest.mark.slow),
                                      pytest.param(600, marks=pytest.mark.release)])
 def test_fuzzed_packets_cause_no_crash(variant, seed):
-    """The variant is the duration in seconds."""
+    """The "variant" parameter is the fuzzing time in seconds."""
     support.make('tests/model/fuzz')
     out = support.BUILD / 'fuzz'
     log = support.run(out / 'wire_fuzz', f'-seed={seed}', f'-max_total_time={variant}',

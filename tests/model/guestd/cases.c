@@ -211,7 +211,7 @@ static struct vm *setup_guest_with_stale_file(uint64_t seed)
 	vm = world_add_guest(NODE(1), 1, 1);
 	world_run(5000);
 	vm->is_full = true;
-	/* Make a save fail. Its retry delay must not postpone the save of the edit below. */
+	/* Make a save fail. The delay before its retry must not postpone saving the edit below. */
 	daemon_post_event(NODE(1), EVENT_LIFECYCLE, vm->name);
 	world_run(1000);
 	virt_edit_domain(NODE(1), vm);

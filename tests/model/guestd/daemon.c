@@ -149,8 +149,8 @@ static uint64_t guest_list_checksum(const struct guest_list *list)
 }
 
 /*
- * Checks that all hosts have the same guest list after the same message, and that @m has a QEMU
- * only for guests that the list permits on @m.
+ * Checks that all hosts have the same guest list after the same message, and that @m runs a QEMU
+ * process only for guests that the list permits on @m.
  */
 static void check_guest_list(struct sim_host *m)
 {

@@ -48,7 +48,7 @@ struct sim_host {
 	struct cluster_node *base;
 	uint32_t nodeid;
 	uint32_t capacity_mib;
-	uint64_t boot_ms, daemon_ms, libvirt_ms;	/* when each is due to start, or 0 */
+	uint64_t boot_ms, daemon_ms, libvirt_ms;	/* when each will next start, or 0 */
 	bool storage_failed;		/* the shared filesystem is unusable */
 	bool may_reboot;		/* a fault was injected, so a reboot is expected */
 
@@ -60,7 +60,7 @@ struct sim_host {
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS_MAX];
 	uint64_t event_ms[VMS_MAX];
-	int locked[VMS_MAX];		/* per guest: definition version running at power-off */
+	int locked[VMS_MAX];		/* per guest: definition version in use at power-off */
 
 	bool is_member;			/* a daemon has joined the group since boot */
 	bool is_new;			/* the daemon has not finished a recovery yet */
@@ -136,7 +136,7 @@ void daemon_wake(struct sim_host *m);
 void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
 			   uint32_t prefer);
 struct sim_host *node_to_sim_host(const struct node *node);
-/* True if all messages from @m have been delivered, and @m has received all other messages. */
+/* True if all messages from @m are delivered, and @m has received all other hosts' messages. */
 bool host_is_caught_up(const struct sim_host *m);
 
 /* libvirt.c */

@@ -221,7 +221,10 @@ static void advance_outgoing_migration(struct sim_host *m, struct vm *vm)
 		model_log("host %u: the migration of guest %s has failed", m->nodeid, vm->name);
 		d->peer = NULL;
 		d->has_failed = true;
-		/* If the virsh that drove the migration is gone too, the guest stays paused. */
+		/*
+		 * If the virsh process that controlled the migration died too, the guest stays
+		 * paused.
+		 */
 		if (d->qemu == QEMU_HAS_SENT && !random_below(3))
 			d->due_ms = UINT64_MAX;
 		else

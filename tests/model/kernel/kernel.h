@@ -221,9 +221,9 @@ _Noreturn void shim_bug(const char *what, const char *file, int line);
 
 #define READ_ONCE(v)		__atomic_load_n(&(v), __ATOMIC_RELAXED)
 #define WRITE_ONCE(v, to)	__atomic_store_n(&(v), to, __ATOMIC_RELAXED)
-/* A load that no later access can precede. */
+/* Later memory accesses cannot be reordered before this load. */
 #define smp_load_acquire(p)	__atomic_load_n(p, __ATOMIC_ACQUIRE)
-/* A store that no earlier access can follow. */
+/* Earlier memory accesses cannot be reordered after this store. */
 #define smp_store_release(p, to) __atomic_store_n(p, to, __ATOMIC_RELEASE)
 
 typedef struct { int counter; } atomic_t;

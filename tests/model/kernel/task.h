@@ -70,7 +70,7 @@ uint64_t task_random(void);
 uint64_t random_below(uint64_t limit);
 bool random_chance(uint32_t per_mille);
 
-/* Tell ThreadSanitizer that a release happens before a later acquire. */
+/* Tell ThreadSanitizer of a happens-before edge from a release of @object to a later acquire. */
 void task_tsan_release(const void *object);
 void task_tsan_acquire(const void *object);
 

@@ -74,9 +74,9 @@ static struct consumer *log_and_check_callback(struct vcs_listener *listener, co
 }
 
 /*
- * Randomly unregisters the listener from within a callback, if the session has unregisters_itself
- * set. @may_be_last means that no further callback may come, so the listener is then always
- * unregistered.
+ * If the session has unregisters_itself set, randomly unregisters the listener from within a
+ * callback. If @may_be_last is also set, always unregisters the listener, because this callback may
+ * be the last one.
  */
 static void maybe_unregister_in_callback(struct vcs_listener *listener, bool may_be_last)
 {

@@ -197,7 +197,7 @@ static void run_client_session(struct client *c, struct vcs_cluster *cluster)
 				continue;
 			if (random_one_in(2))
 				break;
-			/* The group waits for a stalled client only if it has state (dirty). */
+			/* The group waits for a stalled client only if the client is dirty. */
 			c->running &= options.dirty;
 			sleep_random_ms(3 * TIMEOUT_MS);
 		}

@@ -26,9 +26,9 @@ static u32 failure_timeout_ms_of(const struct sim *sim)
 }
 
 /*
- * Plans the next attack, which hits the first matching message after a random delay. The delay is
- * either short, so that the nodes have not yet detected the previous attack, or long. In the second
- * case, also schedule the repair of all links at a random time.
+ * Plans the next attack, which hits the first matching message after a random delay. A short delay
+ * lets the attack hit before the nodes have detected the previous attack. With a long delay, this
+ * function also schedules the repair of all links at a random time.
  */
 static void schedule_attack(struct sim *sim)
 {

@@ -6,8 +6,8 @@
  *    have started to write;
  *  - two different views have the same generation, unless all incarnations that saw the first
  *    view have ended;
- *  - two nodes deliver the messages of a generation in different orders, unless the node that
- *    delivered them first has ended;
+ *  - two nodes deliver the messages of a generation in different orders, unless the incarnation
+ *    that delivered them first has ended;
  *  - members that move together from one view to the next have delivered different messages;
  *  - a departed incarnation becomes a member again;
  *  - a view lacks a majority, unless all departed members left cleanly;
@@ -258,7 +258,7 @@ static struct sim_view *add_view(struct sim *sim, const struct sim_inc *inc, u32
 	return now;
 }
 
-/* Treats @view as if it had never existed. Call only if all incarnations that saw it have ended. */
+/* Forgets @view. Call only if all incarnations that saw the view have ended. */
 static void discard_view(struct sim *sim, const struct sim_view *view)
 {
 	u32 i;
@@ -409,8 +409,8 @@ void sim_check_msg_order(struct sim *sim, struct sim_inc *inc, u64 digest)
 }
 
 /*
- * Returns true if, once the members of @view have started to write, it is an error for a write that
- * @inc issued in @generation to reach the disk.
+ * Returns true if @view forbids a write that @inc issued in @generation. Such a write must not
+ * reach the disk after the members of @view have started to write.
  */
 static bool view_forbids_writes(const struct sim *sim, const struct sim_view *view,
 				const struct sim_inc *inc, u64 generation)
@@ -419,7 +419,10 @@ static bool view_forbids_writes(const struct sim *sim, const struct sim_view *vi
 		return false;
 	if (view->uuid == inc->uuid)
 		return view->generation > generation;
-	/* Exempt the nodes in sim->founders: on joining, they declared their old I/O stopped. */
+	/*
+	 * Exempt sim->founders: on joining, these nodes reported that their earlier I/O had
+	 * stopped.
+	 */
 	return view->uuid > inc->uuid &&
 	       !(sim->founders[view->uuid] & BIT_ULL(inc->node));
 }
@@ -496,8 +499,8 @@ void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 b
 
 	for (view = sim->views; view; view = view->next) {
 		/*
-		 * True if a member of an older cluster without this node started to write after
-		 * this write was issued.
+		 * True if @view belongs to an older cluster and omits this node, and a member of
+		 * @view started to write after this write was issued.
 		 */
 		bool older = view->uuid < inc->uuid &&
 			     view->started_at > begun &&

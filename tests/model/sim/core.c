@@ -213,7 +213,7 @@ static void recv_state_transfer(struct sim *sim, struct sim_inc *inc, const u8 *
 		return;
 	}
 	sim_groups_unpack(inc, &r);
-	/* A fence missing from the first state transfer was completed before this node joined. */
+	/* If the first state transfer omits a fence, that fence ended before this node joined. */
 	for (i = 0; i < known && !core->ever_synced; i++)
 		if (!core->fences[i].by_this_node && !state_transfer_has_fence(&core->fences[i], r))
 			core->fences[i].fenced = true;

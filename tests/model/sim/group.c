@@ -119,7 +119,7 @@ static bool queue_group_msg(struct sim_inc *inc, enum group_op op, u32 g, u64 se
 	return sim_core_queue_msg(inc, data, sizeof(data));
 }
 
-/* Like the core, resend a join, leave or recovery step message in each view until it is applied. */
+/* Like the core, send a pending join, leave or recovery step once per view until it is applied. */
 static void send_pending_group_msg(struct sim_inc *inc, u32 g, const struct vcs_group *group,
 				   const struct vcs_slot *slot)
 {

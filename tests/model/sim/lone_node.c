@@ -71,7 +71,7 @@ void sim_lone_node_rejoin(struct sim *sim)
 		sim->lone_node = 0;
 }
 
-/* If @node is the lone node and its single-node nodelist is in effect, set that list in @config. */
+/* Sets a single-node nodelist in @config if @node is the lone node and must now use that list. */
 void sim_lone_node_set_nodelist(const struct sim *sim, u32 node, struct cman_config *config)
 {
 	if (!(sim->lone_node & BIT_ULL(node)) ||

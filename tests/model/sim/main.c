@@ -80,7 +80,7 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 	struct sim_inc *inc = event->inc == ~0U ? NULL :
 				sim->incs[event->inc];
 
-	/* Only a write in flight outlives its incarnation. */
+	/* Drop the events of an incarnation that has ended, except for its writes in flight. */
 	if (inc && !inc->up && event->type != SIM_WRITE_DONE)
 		return;
 	switch (event->type) {

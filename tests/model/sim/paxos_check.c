@@ -51,8 +51,8 @@ static bool ballot_is_chosen(const struct sim *sim, const struct sim_ballot *bal
 }
 
 /*
- * Returns true if enough acceptors have accepted @ballot: a majority, or all that were neither
- * fenced nor restarted (safety.rst, P7).
+ * Returns true if enough acceptors have accepted @ballot: either a majority, or every acceptor that
+ * has been neither fenced nor restarted (safety.rst, P7).
  */
 static bool ballot_is_decided(const struct sim *sim, const struct sim_ballot *ballot)
 {

@@ -159,8 +159,8 @@ static void record_newest_nodelist(struct sim *sim, const struct sim_inc *inc)
 
 /*
  * Called when a forced nodelist has been stored. If the forced nodelist was based on an outdated
- * version, the lost machines can hold a conflicting nodelist. In that case, wipe the disks of the
- * lost machines and boot those machines.
+ * version, the out-of-service machines can hold a conflicting nodelist. In that case, wipe the
+ * disks of those machines and boot them.
  */
 static void finish_forced_nodelist(struct sim *sim)
 {
@@ -282,7 +282,7 @@ static void toggle_link(struct sim *sim, struct cman_nodelist *list)
 	model_cover("link change", 1);
 }
 
-/* Returns 0, which selects the timing of the join options, or 3 to 40 heartbeat intervals. */
+/* Returns a timeout of 3 to 40 heartbeat intervals, or 0 to use the join options' timeout. */
 static u32 random_failure_timeout_ms(struct sim *sim)
 {
 	u32 heartbeats = CMAN_DEAD_THRESHOLD_MIN + sim_random_below(sim, 38);
@@ -339,7 +339,10 @@ static u64 machines_in_service(const struct sim *sim)
 	return machines;
 }
 
-/* Destroy most machines. The survivors may have old nodelists, or may have been removed. */
+/*
+ * Takes enough machines out of service that the survivors lack a majority. A survivor may have an
+ * old nodelist, or may have been removed from the nodelist.
+ */
 static void destroy_majority(struct sim *sim)
 {
 	u64 stay = machines_in_service(sim) & sim_random(sim);
@@ -450,9 +453,9 @@ static bool last_node_awaits_own_fence(const struct sim *sim, const struct sim_i
 }
 
 /*
- * Returns true if @inc has received a removal notice although its node is back in the nodelist,
- * because a nodelist was forced or a forced quorum was undone. Until it restarts, such a node does
- * not join, and prevents the other nodes from forming a cluster.
+ * Returns true if @inc has received a removal notice although its node is back in the nodelist.
+ * This happens after a nodelist was forced or a forced quorum was undone. Until such a node
+ * restarts, it does not join, and it prevents the other nodes from forming a cluster.
  */
 static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_inc *inc)
 {
@@ -464,8 +467,9 @@ static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_
 }
 
 /*
- * Returns true if @inc waits for a removed node that is no longer running. The removed node was a
- * cluster member according to its last heartbeat, so @inc needs "vcsctl fence confirm" to continue.
+ * Returns true if @inc waits for a node that was removed from the nodelist and is no longer
+ * running. That node's last heartbeat claimed cluster membership, so @inc can continue only after
+ * "vcsctl fence confirm".
  */
 static bool waits_for_stopped_removed_node(struct sim *sim, const struct sim_inc *inc)
 {
@@ -489,8 +493,8 @@ static void confirm_removed_node_off(struct sim *sim, struct sim_inc *inc)
 
 /*
  * Returns true if @inc waits for a node that has a different forced nodelist with the same version.
- * This happens if a second survivor forces a nodelist before it has stored the one that the first
- * survivor forced.
+ * This happens if nodelists are forced on two survivors, and the second survivor has not yet stored
+ * the nodelist of the first.
  */
 static bool waits_for_other_forced_nodelist(struct sim *sim, const struct sim_inc *inc)
 {

@@ -5,9 +5,9 @@
  * In the first scenario, pre-quorum fences become stale, because another partition readmits the
  * fenced nodes:
  *
- *  - Node 3 sees new incarnations of 2 and 5, fences 1 and 4, and is isolated before it
- *    decides a view.
- *  - The other four form a new cluster without node 3, which they fail to fence.
+ *  - Node 3 sees new incarnations of nodes 2 and 5, fences nodes 1 and 4, and is isolated before
+ *    it decides a view.
+ *  - The other four nodes form a new cluster without node 3, which they fail to fence.
  *  - In that cluster, node 2 reboots and node 5 fails. Node 1 fences 5, but still cannot fence 3.
  *  - Nodes 2 and 5 return and reach only node 3, which must not rely on its old fences to
  *    decide a view.
@@ -166,7 +166,7 @@ static bool move_node_2_to_first_partition(struct sim *sim)
 	struct sim_inc *one = sim_current_incarnation(sim, 0);
 	struct sim_inc *five = sim_current_incarnation(sim, 4);
 
-	/* Wait until node 1 would retry the fence of node 3 as soon as node 2 appears. */
+	/* Wait until node 1's delay before its next attempt to fence node 3 has expired. */
 	if (!one || one->sm->recover.fences[2].retry_ms > sim->now || !five || !five->core->writing)
 		return false;
 	set_partitions(sim, N(1) | N(2) | N(4), N(3) | N(5));

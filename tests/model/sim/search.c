@@ -18,7 +18,7 @@
 #define SLOTS 2
 #define BALLOTS 3
 #define RESTARTS 1
-#define SENT_MAX 1024		/* distinct messages over all executions */
+#define SENT_MAX 1024		/* maximum number of distinct messages in the whole search */
 #define DEPTH_MAX 256
 
 enum type { PREPARE, PROMISE, ACCEPT, ACCEPTED, DECIDE };

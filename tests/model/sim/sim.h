@@ -117,7 +117,7 @@ struct sim_listener {
 	enum vcs_slot_step step_sent;
 };
 
-/* The model of the core above the provider, one for each incarnation. */
+/* The model of the core (vcs.ko). Each incarnation has one instance. */
 struct sim_core {
 	bool joined;
 	struct cman_view view;
@@ -230,7 +230,7 @@ struct sim {
 	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
 	struct cman_nodelist newest;	/* the newest nodelist on any disk */
 	u64 majority_stored;	/* 1 + newest nodelist version that a majority has stored */
-	u64 disaster_ms;	/* when the majority was lost, or a nodelist last forced */
+	u64 disaster_ms;	/* time of the last majority loss or forced nodelist */
 	u64 forced;		/* version of a forced nodelist that is not yet stored */
 	u64 forced_from;	/* lowest nodelist version from which quorum was forced */
 	bool was_forced;	/* quorum or a nodelist has been forced at least once */
@@ -243,7 +243,7 @@ struct sim {
 	struct sim_view *views;
 	struct sim_ballot *ballots[SIM_BALLOTS];	/* hashed by slot */
 	struct vcs_uuid uuids[256];
-	u64 founders[256];	/* per UUID: nodes whose earlier I/O had ended at join */
+	u64 founders[256];	/* per UUID: nodes that joined with no old I/O in flight */
 	u32 nr_uuids;
 	struct cman_actions actions;
 
@@ -267,7 +267,7 @@ struct sim {
 	u64 unfenceable;	/* set of nodes whose fences always fail */
 	bool storage_fence;	/* fences leave machines running */
 	u32 slow_io;		/* delayed writes, per mille */
-	u32 rejoin_ms;		/* maximum time to return after a fence or an eviction */
+	u32 rejoin_ms;		/* maximum random delay before a fenced/evicted node rejoins */
 	u32 chaos_ms;
 	bool adversary;
 	u32 attack;		/* the adversary's next attack */

@@ -59,7 +59,7 @@ static u64 max_port_delay_ms(const struct sim *sim)
 	return min_t(u64, max_t(u64, grace_ms, MIN_GRACE_MS), LATE_MS) - 1000;
 }
 
-/* Bring up @ports, and schedule one more randomly chosen port to come up later. */
+/* Bring up @ports, and schedule one more port, chosen at random, to come up later. */
 void sim_switch_set_ports(struct sim *sim, u64 ports)
 {
 	u64 all = BIT_ULL(sim->n) - 1, next, delay_ms;

@@ -10,8 +10,8 @@ OPTIONS = {'plain': [], 'daemon': ['--daemon'], 'reconfig': ['--reconfig'],
            'even-splits-reconfig': ['--even-splits', '--reconfig', '--links'],
            'timeouts': ['--even-splits', '--reconfig', '--links', '--timeouts']}
 
-# The first seed and the number of seeds. Each range triggers all required coverage events. Patches
-# in tests/mutants rely on these ranges to expose the bugs that the patches plant.
+# The first seed and the number of seeds. Each range triggers all required coverage events. The
+# mutation tests in tests/mutants rely on these ranges to detect their mutants.
 FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
                'daemon-reconfig': (1, 30), 'even-splits': (1, 250),
                'even-splits-reconfig': (421, 80), 'timeouts': (421, 80)}

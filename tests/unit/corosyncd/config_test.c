@@ -136,7 +136,7 @@ static void cpg_membership_change_identifies_lost_nodes(void **state)
 	assert_int_equal(nodes_lost_from_cpg(&config, two, 3, &departure, 1), 0);
 	departure.reason = RING_LEFT;
 	assert_int_equal(nodes_lost_from_cpg(&config, two, 3, &departure, 1), 1);
-	/* The node is not lost while another of its daemons is still in the CPG group. */
+	/* The node is not lost while the CPG group has another daemon process of that node. */
 	assert_int_equal(nodes_lost_from_cpg(&config, all, 3, &departure, 1), 0);
 	departure.nodeid = 7;
 	assert_int_equal(nodes_lost_from_cpg(&config, NULL, 0, &departure, 1), 0);

@@ -58,7 +58,7 @@ static void clean_leave_completes_despite_concurrent_view_change(void **state)
 	}
 }
 
-/* A leave that the other nodes have not received is not acknowledged to the kernel. */
+/* The daemon acknowledges a leave to the kernel only if the other nodes have received the leave. */
 static void leave_is_not_acknowledged_unless_peers_received_it(void **state)
 {
 	world_form_cluster(3, false);
@@ -95,7 +95,7 @@ static void peers_treat_forced_leave_as_node_failure(void **state)
 	assert_int_equal(sim_kernel(0)->departed[0].reason, VCS_LEAVE_FAILED);
 }
 
-/* The kernel leaves by force and rejoins before the daemon has noticed the leave. */
+/* After a forced leave, the node's kernel rejoins before the daemon has noticed the leave. */
 static void rejoin_after_forced_leave_makes_daemon_release_bridge(void **state)
 {
 	world_form_cluster(3, false);

@@ -132,7 +132,7 @@ static void coordinator_delays_own_messages_for_batching(void **state)
 	assert_all_delivered_same_msgs(6);
 	assert_int_equal(sim_kernel(2)->nr_deliveries, before + 1);
 
-	/* No other node submits a message, so 'g' is delayed, but 'h' is sent immediately. */
+	/* No other node submits a message while 'g' is delayed, so 'h' is then sent immediately. */
 	sent = world.nr_sent;
 	world_submit_msg(0, 'g');
 	assert_int_equal(world.nr_sent, sent);
@@ -278,7 +278,10 @@ static void daemon_claims_bridge_again_after_enomem(void **state)
 	assert_true(sim_kernel(1)->quorate);
 }
 
-/* A bridge command's -ENOENT ends the incarnation only if the cluster itself no longer exists. */
+/*
+ * -ENOENT from a bridge command ends the incarnation only if the error refers to the cluster, which
+ * means that the cluster no longer exists in the local kernel.
+ */
 static void node_stays_member_after_enoent_from_bridge_command(void **state)
 {
 	static const char * const cmds[] = { "SUSPECT", "DELIVER", "STORE" };
@@ -489,13 +492,13 @@ static void isolated_node_is_evicted(void **state)
 	assert_int_equal(sim_kernel(2)->evicted, VCS_LEAVE_FAILED + 1);
 }
 
-/* The coordinator dies between ACCEPT and DECIDE; a value that one node accepted is kept. */
+/* The coordinator dies between ACCEPT and DECIDE. A value that only one peer accepted survives. */
 static void accepted_paxos_value_survives_coordinator_failure(void **state)
 {
 	u32 n;
 
 	world_form_cluster(3, false);
-	/* The value is the coordinator's leave, which only node 3 receives. */
+	/* The proposed value is the coordinator's leave. Only node 3 receives the ACCEPT. */
 	world.blocked[0] = BIT_ULL(1);
 	world.drop_type = CMAN_MSG_ACCEPTED;
 	world_request_leave(0, VCS_UB_HOW_CLEAN);
@@ -704,8 +707,8 @@ static void two_node_option_is_refused_with_one_node(void **state)
 }
 
 /*
- * A node must not fence its peer while its own corosync hangs or has only just recovered, because
- * the peer may be healthy.
+ * A node whose own corosync hangs or has only just recovered must not fence its peer, because the
+ * peer may be healthy.
  */
 static void node_with_stalled_corosync_does_not_fence(void **state)
 {
@@ -797,8 +800,8 @@ static void restarted_daemon_restores_the_cluster_options(void **state)
 }
 
 /*
- * After a new CLAIM, the node must remain inquorate if it can reach no member or if its corosync is
- * not quorate.
+ * After a new CLAIM, the node must remain inquorate if it cannot reach any other member, or if its
+ * corosync is not quorate.
  */
 static void resumed_node_without_majority_stays_inquorate(void **state)
 {

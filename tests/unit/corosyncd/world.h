@@ -47,7 +47,7 @@ struct vcs_bridge {
 	u32 nr_requests;
 	bool block_join;	/* MAY_JOIN fails: a fence is pending */
 	bool must_resend;	/* resend the pending requests after a new CLAIM */
-	bool leaving;		/* leave begun: refuses views and messages */
+	bool leaving;		/* the kernel is leaving, and refuses views and messages */
 
 	/* The following fields record the daemon's commands, for the tests to check. */
 	u8 msgs[WORLD_MSGS];		/* first byte of each message, across all views */
@@ -111,7 +111,7 @@ static inline struct vcs_bridge *sim_kernel(u32 n)
 	return &world.kernels[n];
 }
 
-/* Creates @nr nodes, each with a daemon and a kernel that has a pending JOIN request. */
+/* Creates @nr nodes, each with a daemon and a kernel. Each kernel has a pending JOIN request. */
 void world_create_nodes(u32 nr, bool two_node);
 /* Like world_create_nodes(), but also runs the nodes until they have formed one quorate view. */
 void world_form_cluster(u32 nr, bool two_node);

@@ -653,7 +653,7 @@ static void test_running_cluster_is_detected(void **state)
 	assert_true(packets_look_like_cluster(LOCAL6, "cman and more", from));
 	assert_string_equal(from, PEER6);
 	assert_false(packets_look_like_cluster(LOCAL, "something else", from));
-	/* A host that has bound the port is itself in the cluster, so nothing is reported. */
+	/* If the port is bound locally, this host is in the cluster, so nothing is reported. */
 	assert_int_equal(bind(fd, (struct sockaddr *)&own, sizeof(own)), 0);
 	assert_false(packets_look_like_cluster(LOCAL, "cman and more", from));
 	close(fd);

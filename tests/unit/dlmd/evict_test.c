@@ -39,7 +39,7 @@ void vcs_client_put_string(struct vcs_client *client, enum vcs_attr attr, const 
 {
 }
 
-/* Records the node as fenced: only a fence request contains a node ID. */
+/* Records node @value as fenced, because only fence requests contain a node ID. */
 void vcs_client_put_u32(struct vcs_client *client, enum vcs_attr attr, uint32_t value)
 {
 	assert_int_equal(attr, VCS_A_NODEID);

@@ -197,8 +197,9 @@ static const char *deliver_uevent(const char *text, uint32_t sender)
 #define UEVENT "ACTION=change SUBSYSTEM=gfs2 LOCKPROTO=lock_dlm JID=2 LOCKTABLE="
 
 /*
- * A withdrawn node releases its locks when a uevent reports that its journal was replayed. So
- * uevents from user space or for another cluster must be ignored (safety.rst, S8).
+ * A withdrawn node releases its locks when a uevent reports that its journal was replayed. vcs-dlmd
+ * must therefore ignore uevents that come from user space or belong to another cluster
+ * (safety.rst, S8).
  */
 static void test_only_kernel_uevents_of_own_cluster_report_a_replay(void **state)
 {

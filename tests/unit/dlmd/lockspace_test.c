@@ -236,8 +236,8 @@ static void test_handover_preserves_each_field(void **state)
 }
 
 /*
- * The new daemon resumes LS_WAIT_JOURNALS (safety.rst, D1). Every other state from LS_WAIT_START to
- * LS_RUNNING restarts at LS_WAIT_START.
+ * After a handover, a lockspace in LS_WAIT_JOURNALS stays in that state (safety.rst, D1). A
+ * lockspace in any other state from LS_WAIT_START to LS_RUNNING goes back to LS_WAIT_START.
  */
 static void test_handover_preserves_the_wait_journals_state(void **state)
 {
@@ -318,7 +318,7 @@ static void test_mounting_node_does_not_replay_if_a_peer_gfs2_can(void **state)
 /*
  * GFS2 uses its control lock to record which journals need replay. That record can be lost only if
  * a second survivor has an outdated copy of the lock. A sole survivor therefore need not wait for a
- * peer's replay. A peer that has remounted since the failure is not a survivor.
+ * peer's replay. A peer that has remounted since the failure does not count as a survivor.
  */
 static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
 {
@@ -651,8 +651,8 @@ static void test_direct_io_check_is_repeated_before_first_dlm_start(void **state
 	ls.state = LS_PREPARING;
 	assert_int_equal(ls_recheck_dlm_fix(&ls), -EPERM);
 	/*
-	 * Once the DLM has started, the check is skipped. A host that requests direct I/O later
-	 * finds this node in the lockspace's group, and cancels its own request.
+	 * Once the DLM has started, the check is skipped. Any later request for direct I/O is
+	 * cancelled by the requesting host, which finds this node in the lockspace's group.
 	 */
 	ls.member_list.nr_members = 1;
 	assert_int_equal(ls_recheck_dlm_fix(&ls), 0);
@@ -660,9 +660,9 @@ static void test_direct_io_check_is_repeated_before_first_dlm_start(void **state
 }
 
 /*
- * A mount may join its group only if reservations fence all disks of the filesystem (reserve.rst,
- * R1), the device is readable and not a copy, and the DLM has the fix for direct I/O if a guest
- * needs it (safety.rst, D2, D4 and D5).
+ * A mount may join its group only if reservation fencing covers all disks of the filesystem
+ * (reserve.rst, R1) and the device is readable and not a copy. If a guest uses direct I/O, the DLM
+ * must also have the fix for direct I/O (safety.rst, D2, D4 and D5).
  */
 static void test_mount_is_refused_if_any_precondition_fails(void **state)
 {
@@ -680,8 +680,8 @@ static void test_mount_is_refused_if_any_precondition_fails(void **state)
 	assert_int_equal(ls_join_group(ls), 0);
 	/*
 	 * If the node joined the group before a handover, the new daemon skips the check for the
-	 * DLM fix. Otherwise the daemon could not register its listener again, which it needs even
-	 * to leave the group.
+	 * DLM fix. A failed check would keep the daemon from registering its listener again, and
+	 * without the listener the daemon cannot even leave the group.
 	 */
 	has_dlm_fix = false;
 	ls->has_joined = true;
@@ -734,7 +734,7 @@ static void test_withdrawal_completes_only_if_listener_ends_cleanly(void **state
 	assert_string_equal(last_error, ": cannot mount: rejected");
 	on_ended(NULL, -EINVAL, &ls);
 	assert_non_null(strstr(last_error, "with the in-kernel DLM consumer (vcs_dlm)"));
-	/* Being refused by the group is fatal if the filesystem is already mounted. */
+	/* If the filesystem is already mounted, a rejection by the group is fatal to vcs-dlmd. */
 	ls.member_list.nr_members = 1;
 	expect_assert_failure(on_ended(NULL, -ENOSPC, &ls));
 }

@@ -159,8 +159,8 @@ static void deliver_pending_message(struct orphans *from, struct orphans *other)
 }
 
 /*
- * If the local replay fails, this node asks a peer to replay (safety.rst, S8). The peer replays
- * although its own recovery needs no replay.
+ * If the local replay fails, this node asks a peer to replay the journal (safety.rst, S8). The peer
+ * does so even though the peer's own recovery needs no replay.
  */
 static void test_failed_replay_is_repeated_by_a_peer(void **state)
 {
@@ -399,8 +399,9 @@ static bool replay_request_times_out(void)
 }
 
 /*
- * The request must not time out while a peer is able to replay. The withdrawn node would then leave
- * as failed, which would make the replaying peer reboot.
+ * The replay request must not time out while a peer is able to replay. After a timeout, the
+ * withdrawn node would leave the group as a failed member, which would make the replaying peer
+ * reboot.
  */
 static void test_replay_request_does_not_expire_while_peer_can_replay(void **state)
 {
@@ -422,8 +423,9 @@ static bool reports_excess_members(size_t nr_members)
 }
 
 /*
- * Once a lockspace has had more members than journals, it keeps reporting that condition after
- * members leave. A remaining member can still have a slot number beyond the number of journals.
+ * Once a lockspace has had more members than journals, vcs-dlmd keeps reporting that condition even
+ * after members leave, because a remaining member can still have a slot number beyond the number of
+ * journals.
  */
 static void test_more_members_than_journals_is_reported_permanently(void **state)
 {
@@ -443,7 +445,7 @@ static void test_journal_count_needs_the_disk_but_not_a_known_layout(void **stat
 	disk_missing = true;
 	assert_false(orphans_read_journal_count(&orphans));
 	disk_missing = false;
-	/* The layout is unknown, but GFS2 may support it, so mount without a journal count. */
+	/* vcs-dlmd cannot parse the layout, but GFS2 may, so mount without a journal count. */
 	unknown_layout = true;
 	assert_true(orphans_read_journal_count(&orphans));
 	assert_int_equal(orphans.journals, 0);

@@ -44,7 +44,7 @@ static void test_fewest_nodes_are_evicted(void **state)
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(0));
 }
 
-/* A broken link affects which node is evicted even before the link's own timeout has expired. */
+/* A broken link affects the choice of the node to evict, even before that link has timed out. */
 static void test_unexpired_link_faults_affect_the_choice_of_victim(void **state)
 {
 	uint64_t expired[GROUP_NODES_MAX] = { [1] = BIT(0) };

@@ -487,7 +487,8 @@ static void run_recovery(void)
 	size_t delivered = 0, i;
 
 	/*
-	 * All nodes deliver the same messages before the recovery; the rest arrive later as stale.
+	 * All nodes deliver the same messages before the recovery. The remaining messages arrive
+	 * after the recovery has started, and are then stale.
 	 */
 	for (i = 0; i < NODES; i++)
 		if (nodes[i].delivered > delivered)
@@ -704,7 +705,7 @@ static void kill_waiting_thread(bool early)
 	assert_int_equal(nodes[0].sync.own.nr_held, 1);
 	assert_int_equal(nodes[0].sync.ops.nr, 0);
 
-	/* No request is waiting, so the daemon recognizes a real close without /proc/locks. */
+	/* No request is waiting, so the daemon can handle the close without reading /proc/locks. */
 	unreadable = true;
 	close_file(&nodes[0], owner);
 	unreadable = false;
@@ -735,8 +736,8 @@ static void race_setlk_with_kill(size_t threads)
 }
 
 /*
- * Two processes share an open file. Two waiting threads of the first are killed, and the second
- * process gets a lock between the kernel's two reports of those kills.
+ * Two processes share an open file. Two waiting threads of the first process are killed, and the
+ * kernel sends a close request for each. The second process gets a lock between those two requests.
  */
 static void grant_setlk_before_kill_report(bool reloaded)
 {
@@ -929,8 +930,8 @@ static void per_user_lock_limit_is_enforced(void **state)
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 
 	/*
-	 * An unlock cannot fail, but can split one lock into two. The daemon kills the unlocking
-	 * process only if the process's user is then above the lock limit.
+	 * An unlock cannot fail, but it can split one lock into two. The daemon kills the unlocking
+	 * process only if the process's user then exceeds the limit on the number of locks.
 	 */
 	per_user = 1;
 	assert_int_equal(run_request(other, DLM_PLOCK_OP_LOCK, 0, 9), 0);

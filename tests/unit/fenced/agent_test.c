@@ -519,7 +519,7 @@ static void each_failed_attempt_is_reported(void **state)
 	assert_string_equal(o.text, "off exit 3: no route | failed");
 }
 
-/* A hung agent is not retried, because another member is more likely to succeed. */
+/* A hung agent is not retried, because another member is more likely to fence the node. */
 static void hung_agent_is_not_retried(void **state)
 {
 	struct outcome o;
@@ -791,7 +791,7 @@ static void cancel_when_agent_runs(struct watch *watch)
 	trace_append("cancelled");
 }
 
-/* The request is cancelled just as the first agent exits with @code. No other agent may run. */
+/* Cancels the request just as the first agent exits with @code. No further agent may be started. */
 static enum vcs_fence_result cancel_during_first_agent(const char *levels, int code)
 {
 	char file[512], script[256], trace[256];

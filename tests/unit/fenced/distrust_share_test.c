@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The nodes share their distrusted fence devices through a group. Tests what vcs-fenced does if it
- * cannot join that group.
+ * The nodes use a group to tell each other which fence devices are distrusted. Tests what
+ * vcs-fenced does if it cannot join that group.
  */
 #include "vcs-fenced/distrust_share.c"
 #include "fake_kernel.h"

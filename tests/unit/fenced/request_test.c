@@ -46,7 +46,7 @@ static struct fenced fenced;
 static char dir[32], conf[64], agent[64], fifo[64];
 static int fifo_fd;
 
-/* The cluster tests cover the sharing of distrusted devices. */
+/* The cluster tests cover how nodes exchange their distrust records. */
 void __wrap_distrust_sync_with_peers(struct fenced *f, const char *cluster)
 {
 }
@@ -169,7 +169,7 @@ static void reply_to_request(void)
 			return;
 		break;
 	case VCS_CMD_FENCE_DONE:
-		/* A progress report about a failed attempt has no result. */
+		/* A progress report about a failed attempt has no VCS_A_RESULT attribute. */
 		if (!fake_sent_attr(VCS_A_RESULT))
 			break;
 		if (inject_error(&results_to_fail, ENOBUFS))
@@ -289,8 +289,8 @@ static void fence_fails_if_fence_conf_may_be_outdated(void **state)
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
 	/*
-	 * A single unstored nodelist version is enough to fail the fence, if that version changes a
-	 * section of fence.conf.
+	 * The fence fails even if only one nodelist version is not stored yet, provided that this
+	 * version changes a section of fence.conf.
 	 */
 	stored_version = 1;
 	user_data = "{\"dropped\":2}";

@@ -82,7 +82,7 @@ static void earlier_mount_without_dlm_fix_denies_direct_io(void **state)
 	direct_io_group_update(&node, "alpha");
 	assert_direct_io_denied("{node 3} lacks the DLM fix: install vcs-dlm-dkms");
 	/*
-	 * Node 1 leaves the group. Otherwise its request for direct I/O would block mounts on other
+	 * Node 1 must leave DIRECT_IO_GROUP, because its membership would block mounts on other
 	 * nodes.
 	 */
 	assert_false(update_and_check_in_group());

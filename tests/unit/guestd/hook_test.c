@@ -159,7 +159,7 @@ static void guest_start_is_refused_until_direct_io_is_granted(void **state)
 	assert_int_equal(node_direct_io_need(&node), DIRECT_IO_IN_USE);
 }
 
-/* A guest without direct I/O on the migration source might use direct I/O on the target. */
+/* A guest that does not use direct I/O on the migration source might use it on the target. */
 static void incoming_migration_is_refused_until_direct_io_is_granted(void **state)
 {
 	const struct local_status source = { .info.state = DOMAIN_RUNNING };
@@ -237,7 +237,7 @@ static void guest_destroyed_during_start_is_not_reported_as_failed(void **state)
 	assert_int_equal(report->kind, GMSG_EXITED);
 	assert_int_equal(report->number, DOMAIN_SHUT_DOWN);
 	assert_string_equal(report->guest.error, "");
-	/* The earlier termination must not hide the failure of the next start. */
+	/* The termination of the previous QEMU must not hide the failure of the next start. */
 	assert_int_equal(simulate_failed_guest_start(false)->kind, GMSG_FAILED);
 }
 
@@ -299,7 +299,8 @@ static void host_never_releases_guest_while_its_qemu_runs(void **state)
 }
 
 /*
- * The libvirt hook may have allowed QEMU to start without the daemon having seen the process yet.
+ * The libvirt hook may already have allowed QEMU to start, even though the daemon has not seen the
+ * QEMU process yet.
  */
 static void possibly_running_guest_is_not_reassigned_and_blocks_drain(void **state)
 {

@@ -206,8 +206,8 @@ static const struct job *run_job(enum job_kind kind)
 }
 
 /*
- * Node 1 saves the definition of a guest with one disk. Needs root: the daemon reads only root's
- * files.
+ * Node 1 saves the definition of a guest with one disk. The test must run as root, because the
+ * daemon reads only files that root owns.
  */
 static void define_and_save_guest(void)
 {
@@ -481,7 +481,7 @@ static void managed_save_is_discarded_if_guest_ran_on_another_host(void **state)
 	assert_false(virDomainHasManagedSaveImage(domain, 0));
 }
 
-/* If the guest list does not name the guest's last host, it is read from the saved definition. */
+/* If the guest list does not name the guest's last host, the saved definition names that host. */
 static void former_host_replaces_local_definition_with_saved_one(void **state)
 {
 	define_and_save_guest();
@@ -771,7 +771,7 @@ static bool failover_is_refused(void)
 static void image_not_write_locked_by_failed_host_blocks_failover(void **state)
 {
 	define_and_save_guest();
-	/* After a snapshot, QEMU only reads the image. */
+	/* After a snapshot, QEMU has the base image open read-only. */
 	fail_host_holding_lock(BASE, "base", 100);
 	assert_true(failover_is_refused());
 	/* After a block copy, QEMU has closed the original image. */
@@ -934,7 +934,7 @@ static void last_host_recovers_definition_from_libvirt_temp_file(void **state)
 	write_file("web.xml.new", xml);
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(domain_xml_contains("overlay"));
-	/* web.xml.new is obsolete if the guest has run on another host since. */
+	/* web.xml.new is obsolete if the guest has run on another host in the meantime. */
 	guest.last_host = 2;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(domain_xml_contains("base"));
@@ -1132,7 +1132,7 @@ static void guest_sharing_a_writable_image_is_refused(void **state)
 	assert_false(disk_conflict_is_reported(DISK("more", "vda") MARKED("base", "<readonly/>")));
 }
 
-/* The test driver also runs a domain "test", which has no disk on GFS2. */
+/* libvirt's test driver also runs a domain "test", which has no disk on GFS2. */
 static void unmanaged_guest_on_gfs2_is_reported(void **state)
 {
 	define_and_save_guest();

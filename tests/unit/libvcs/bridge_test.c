@@ -685,8 +685,8 @@ static void info_returns_the_bridge_state(void **state)
 }
 
 /*
- * A daemon that uses mlockall() relies on libvcs not allocating memory after vcs_bridge_open(), in
- * order to keep running under memory pressure.
+ * libvcs must not allocate memory after vcs_bridge_open(), so that a daemon that uses mlockall()
+ * keeps running under memory pressure.
  */
 static void no_memory_is_allocated_after_open(void **state)
 {

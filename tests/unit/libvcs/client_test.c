@@ -281,10 +281,10 @@ static void watch_reports_module_load_and_unload(void **state)
 	push_family_notification(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_true(vcs_watch_present(watch));
-	/* An overrun, during which nothing changed. */
+	/* The receive buffer overruns, and the module does not change meanwhile. */
 	fake_push_errno(ENOBUFS);
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
-	/* An overrun, during which the module was reloaded. */
+	/* The receive buffer overruns, and the module is reloaded meanwhile. */
 	fake_push_errno(ENOBUFS);
 	fake_set_family(FAKE_FAMILY + 2);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);

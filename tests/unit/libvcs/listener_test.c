@@ -11,11 +11,11 @@
 #include "test.h"
 
 static char trace[1024];
-static const enum vcs_listener_cb *pending;	/* callbacks to send, up to CB_NONE */
+static const enum vcs_listener_cb *pending;	/* callbacks to send; ends with CB_NONE */
 static uint64_t callback_seq;			/* sequence number of the last callback */
 static int op_error;				/* the result of each operation */
 static int listen_error;
-static int ended_error;				/* VCS_A_ERROR of the ENDED callback; 1 omits it */
+static int ended_error;				/* VCS_A_ERROR for ENDED; 1: omit the attribute */
 static uint32_t local_nodeid;
 static bool complete_later;
 static const struct vcs_listener_options *options;

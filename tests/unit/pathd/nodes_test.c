@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests whether vcs-pathd has a nodelist against which to check reservation keys (reserve.rst, R7).
+ * Tests that vcs-pathd skips the check of reservation keys against the nodelist only if the
+ * provider has no nodelist (reserve.rst, R7).
  */
 #include <errno.h>
 #include <libvcs.h>

@@ -39,7 +39,7 @@ static struct path local_paths[] = {
 
 static struct {
 	uint64_t keys[NR_SLOTS];
-	uint64_t racing_key;		/* another key that registers along with the local key */
+	uint64_t racing_key;		/* key that another host registers at the same time */
 	unsigned int nr_new_keys;	/* registrations of a path that had no key */
 	bool reserved, persists;
 	bool locks_out, locked_out;	/* as in LIO, removing a stale key causes conflicts */
@@ -47,7 +47,7 @@ static struct {
 	bool cannot_abort, cannot_persist, keeps_keys, truncates;
 	bool broken[NR_SLOTS], remapped[NR_SLOTS];
 	uint8_t rejection;		/* ASC with which every command fails as ILLEGAL REQUEST */
-	unsigned int lost_replies;	/* bit mask of actions on sda that take effect, but fail */
+	unsigned int lost_replies;	/* actions on sda that take effect but fail (mask) */
 } array;
 
 static struct {
@@ -475,8 +475,8 @@ static void disk_is_not_reserved_if_an_older_member_has_no_key(void **state)
 	array.keys[PEER] = 0;
 	assert_not_unfenced(UNFENCE_WAITING, "{node 2} has no reservation key");
 	/*
-	 * Only the first disk must already have the keys of the members that joined earlier. Any
-	 * other disk could be new and have no keys yet.
+	 * The members that joined earlier must have keys on the first disk that this node unfences.
+	 * Any other disk could be new and have no keys yet.
 	 */
 	host.is_first_disk = false;
 	assert_unfenced_via_path(SDA);

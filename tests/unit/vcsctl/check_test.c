@@ -139,8 +139,8 @@ static void check_reports_cluster_state(void **state)
 	vcsctl(&cmd_check, conf_path, "");
 	assert_output("alpha.conf was modified after this node joined");
 	/*
-	 * The mtime of alpha.conf is ignored if the system clock is far behind now, or was far
-	 * behind at the time of the join.
+	 * vcsctl ignores an mtime of alpha.conf that is in the future or before the last boot,
+	 * because such an mtime shows that the system clock is or was wrong.
 	 */
 	assert_false(conf_mtime_triggers_warning(time(NULL) + 3600));
 	world.joined_s = 1000;

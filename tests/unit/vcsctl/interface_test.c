@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the detection of bonds that fail over too slowly, and of interfaces that share a port. */
+/*
+ * Tests the detection of bonds that fail over too slowly, and of interfaces that share a physical
+ * port.
+ */
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>

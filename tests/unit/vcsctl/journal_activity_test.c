@@ -326,7 +326,7 @@ static void write_local_gfs2_status(int no_journal_id, int live)
 	assert_int_equal(system(command), 0);
 }
 
-/* sysfs also shows a journal ID for a mount that has no journal yet or has withdrawn. */
+/* sysfs shows a journal ID even for a mount that has no journal yet or has withdrawn. */
 static void writes_are_attributed_to_local_mount_only_if_journal_is_live(void **state)
 {
 	setup_cluster_snapshot();

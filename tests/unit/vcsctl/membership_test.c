@@ -81,8 +81,8 @@ static void unmount_node_2_at_fourth_dump(void)
 }
 
 /*
- * Stopping the unit waits until node 2 has unmounted. Without this node's vote, node 2 would lose
- * quorum and could not unmount.
+ * Stopping this node's systemd unit waits until node 2 has unmounted. Without this node's vote,
+ * node 2 would lose quorum and could not unmount.
  */
 static void systemd_unit_stop_waits_until_other_nodes_unmount(void **state)
 {
@@ -109,7 +109,7 @@ static void leave_all_leaves_every_cluster(void **state)
 	assert_string_equal(left_names, "alpha beta gamma ");
 	assert_output("alpha: leaving\nbeta: leaving\ngamma: leaving\n");
 
-	/* A busy cluster does not prevent leaving the other clusters. */
+	/* If leaving one cluster fails with -EBUSY, vcsctl still leaves the other clusters. */
 	world.busy_cluster = "beta";
 	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all --no-wait", ""), VCSCTL_ERROR);
 	assert_string_equal(left_names, "alpha gamma ");

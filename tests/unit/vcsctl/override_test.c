@@ -177,7 +177,7 @@ static int run_override_with_group(const char *group, int other)
 
 static void disk_access_is_required_only_for_gfs2_lockspaces(void **state)
 {
-	/* The disk is needed only if the fence devices cannot verify that the node is off. */
+	/* Disk access is needed only if the fence devices cannot verify that the node is off. */
 	verify_node_is_off("off", "broken", "");
 	assert_int_equal(run_override_with_group("dlm:data", 2), VCSCTL_ERROR);
 	assert_int_equal(run_override_with_group("dlm:data", 1), VCSCTL_OK);
@@ -187,7 +187,7 @@ static void disk_access_is_required_only_for_gfs2_lockspaces(void **state)
 	assert_int_equal(run_override_with_group("guests", 2), VCSCTL_OK);
 }
 
-/* Returns true if an override warns of missing heartbeats for a lockspace at @level. */
+/* Returns true if an override warns that a lockspace at @level has no disk heartbeats. */
 static bool warns_of_missing_heartbeats(const char *level, const char *plug)
 {
 	FILE *terminal = stderr;

@@ -183,8 +183,8 @@ static void store_fails_if_files_come_from_old_backup(void **state)
 
 	/*
 	 * Even if its files are outdated, a node must store a nodelist in which its own state is
-	 * VCS_NODELIST_TOMBSTONE (safety.rst, T3). With VCS_NODELIST_REMOVED, the node can still be
-	 * a member, so the store must fail.
+	 * VCS_NODELIST_TOMBSTONE (safety.rst, T3). In the state VCS_NODELIST_REMOVED, the node can
+	 * still be a member, so outdated files must make the store fail.
 	 */
 	write_text(conf.nodelist_path, "older");
 	nodelist.stored_version = 0;
@@ -233,7 +233,7 @@ static void changed_device_section_replaces_local_one(void **state)
 	assert_true(file_contains(conf.fence_path, "option.ip = new"));
 	assert_false(file_contains(conf.fence_path, "retries"));
 
-	/* A device that another cluster shares must not be changed. */
+	/* A fence device that another cluster also uses must not be changed. */
 	snprintf(path, sizeof(path), "%s/beta.conf", directory);
 	write_text(path, CONF);
 	write_text(conf.fence_path, old);

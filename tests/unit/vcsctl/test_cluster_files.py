@@ -18,7 +18,7 @@ def fence_conf_with_ips(first, second):
 
 @pytest.fixture
 def check(shell, write):
-    """Create a cluster, and return a function that checks it with a fence.conf."""
+    """Create a cluster. Return a function that writes fence.conf and runs "vcsctl check"."""
     shell('vcsctl cluster create $PWD/alpha.conf $(uname -n)=198.51.100.1 127.0.0.2')
 
     def run_vcsctl_check(fence_conf=None):
@@ -87,7 +87,7 @@ def test_check_refuses_a_witness_with_reservations(check, shell):
 
 
 def test_check_shows_the_verbose_error_of_an_agent(check, write):
-    # The ClusterLabs agents give the reason only with verbose=1.
+    # The ClusterLabs agents print the cause of a failure only with verbose=1.
     agent = write('agent', '#!/bin/sh\ngrep -q verbose=1 && echo "ERROR: password invalid"\n'
                   'exit 1\n')
     assert 'FAIL  node 2    fence device: exit 1: ERROR: password invalid;' in check(

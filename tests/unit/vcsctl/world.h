@@ -17,7 +17,7 @@ struct world {
 	bool evicted;
 	int stale_joins;		/* number of joins that will fail with -ESTALE */
 	uint64_t grace_left_ms;		/* nonzero: the cluster is suspended */
-	const char *other_clusters[3];	/* further clusters in the same state */
+	const char *other_clusters[3];	/* other clusters, in the same state as "alpha" */
 	const char *busy_cluster;	/* leaving this cluster fails with -EBUSY */
 	int fence_err, join_err;
 	const char *err_text;	/* extack text for @fence_err and @join_err */
@@ -45,8 +45,8 @@ extern struct world world;
 extern void (*on_second_dump)(void);
 extern int nr_dumps;
 /*
- * The number of FENCE, FENCE_CONFIRM, LEAVE and JOIN requests of the last command, and the
- * incarnation in its last fence request or confirmation, or 0.
+ * The number of FENCE, FENCE_CONFIRM, LEAVE and JOIN requests that the last command sent.
+ * @incarnation is from that command's last FENCE or FENCE_CONFIRM request, or 0.
  */
 extern int fenced, confirmed, left, joins;
 extern uint64_t incarnation;

@@ -54,8 +54,8 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 		digest_add(builder, CONFIG_ITEM_OPTIONS, "disk=%s%s", disk.name,
 			   vcs_disk_state_suffix(disk.state));
 	/*
-	 * Make the digest differ from that of the other nodes until this node has applied the disk
-	 * list. "vcsctl disk add" and "vcsctl disk remove" wait until all digests match.
+	 * While this node has not applied the disk list, make its digest differ from those of the
+	 * other nodes. "vcsctl disk add" and "vcsctl disk remove" wait until all digests match.
 	 */
 	builder->digest->disks_are_applied = disk_list_is_applied(conf);
 	if (!builder->digest->disks_are_applied)

@@ -222,8 +222,8 @@ static void *digest_responder_thread(void *responder)
 }
 
 /*
- * A failure to start the thread is ignored, because "vcsctl check" on other nodes then reports that
- * this node does not reply.
+ * Ignore a failure to start the thread. "vcsctl check" on other nodes will reveal the failure, by
+ * reporting that this node does not reply.
  */
 void digest_start_responder(const struct conf *conf, uint32_t local)
 {

@@ -6,12 +6,12 @@
 #include "vcsctl/node_name.h"
 #include "check.h"
 
-/* After a nodelist change, NAME.conf and NAME.key are written within this time of NAME.nodelist. */
+/* A nodelist change writes NAME.conf and NAME.key at most this long after NAME.nodelist. */
 #define STORE_SLACK_S 10
 
 /*
- * Returns true if the modification time @changed_s is after the join time @joined_s. Times before
- * the boot or in the future are ignored, because they indicate that the clock was wrong.
+ * Returns true if the modification time @changed_s is after the join time @joined_s. Returns false
+ * if @changed_s is before the boot or in the future, because the clock must then have been wrong.
  */
 static bool is_modified_since_join(time_t changed_s, int64_t joined_s)
 {

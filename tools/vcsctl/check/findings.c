@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl check: printing the findings, and naming the nodes in them. */
+/* vcsctl check: output of the check results, and formatting of node names. */
 #include <stdarg.h>
 #include "vcsctl/node_name.h"
 #include "check.h"

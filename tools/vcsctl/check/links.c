@@ -104,9 +104,9 @@ static bool link_replies_to_ping(const json_t *link, int size)
 }
 
 /*
- * Returns true if the DLM's port at the peer's address on @link neither accepts nor refuses a
- * connection. Even on another link, the DLM's packets carry the addresses of link 0, so this test
- * misses firewall rules that match only those addresses.
+ * Returns true if a connection attempt to the peer's DLM port over @link gets no response. The
+ * probe uses the addresses of @link, whereas the DLM's packets carry the addresses of link 0 on
+ * every link. The probe therefore misses firewall rules that match only the addresses of link 0.
  */
 static bool link_drops_dlm_port(const struct check *check, const json_t *link, int number)
 {

@@ -106,7 +106,7 @@ static void report_absent_node(struct check *check, const struct peer_link *link
 	bool port_is_closed = peer_port_is_closed(link);
 	char start[100] = "", port[100] = "";
 
-	/* Suggest starting the node's service, unless a refused join shows that it is running. */
+	/* Suggest starting vcs@ on the node, unless a refused join shows that vcs@ is running. */
 	if (!link->refused || port_is_closed)
 		snprintf(start, sizeof(start), "; run \"systemctl start vcs@%s\" on that node",
 			 check->conf->cluster);
@@ -148,9 +148,9 @@ static void check_clock_offset(struct check *check, const char *name, int32_t of
 }
 
 /*
- * Returns advice on how to form a two-node cluster without a peer that does not respond to ping, or
- * "". Give no such advice if the peer has sent cluster packets, because the peer may then be
- * running behind a firewall that drops ping.
+ * For a peer that does not respond to ping, returns advice on how to form a two-node cluster
+ * without that peer. Returns "" if the advice does not apply, or if the peer has sent cluster
+ * packets, because the peer may then be running behind a firewall that drops ping.
  */
 static const char *unreachable_node_advice(const struct check *check, const struct peer_link *link)
 {

@@ -39,9 +39,9 @@ static bool config_digests_allow_join(const struct config_digest *a, const struc
 }
 
 /*
- * Diagnose a stuck join. If a peer runs the cluster service with the same configuration, a firewall
- * is probably blocking that peer's heartbeats. Reports such peers together with @reason, and
- * returns true if there are any.
+ * Diagnose a stuck join. If the join is stuck although a peer runs the cluster service with the
+ * same configuration, a firewall is probably blocking that peer's heartbeats. Reports such peers
+ * together with @reason, and returns true if there are any.
  */
 static bool report_firewalled_nodes(struct check *check, const char *reason)
 {
@@ -207,8 +207,8 @@ static bool check_stalled_listeners(struct check *check)
 		cause = vcs_json_str(listener, "waiting_for");
 		age_ms = vcs_json_int(listener, "since_ms");
 		/*
-		 * Report a fault such as "tcp:2" however recent it is, because vcs-dlmd has already
-		 * filtered out brief faults.
+		 * Report a fault such as "tcp:2" even if it has only just begun, because vcs-dlmd
+		 * has already filtered out brief faults.
 		 */
 		if (!*cause || wait_cause_is_reported_elsewhere(cause) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
@@ -234,8 +234,8 @@ static json_t *get_status_with_wait_cause(struct check *check)
 
 /*
  * Report a stall of this node. Sample the state twice, to ignore the brief waits of a join, a mount
- * or an unmount. The age of "waiting_for" would not reveal a stall, because the cause may keep
- * changing during one.
+ * or an unmount. Checking the age of "waiting_for" would not work, because that value may keep
+ * changing during a stall.
  */
 static void check_stall(struct check *check)
 {

@@ -132,8 +132,8 @@ static void check_running_daemons_are_current(struct check *check)
 
 /*
  * Report installed kernels that lack the modules, because this node could not rejoin after booting
- * such a kernel. Report FAIL for a kernel that is newer than the running one, because it boots by
- * default, and WARN for an older kernel.
+ * such a kernel. Report WARN for a kernel that is older than the running kernel. Report FAIL for a
+ * newer kernel, because the newest kernel boots by default.
  */
 static void check_other_kernels_have_modules(struct check *check, const char *running)
 {

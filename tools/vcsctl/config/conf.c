@@ -277,8 +277,8 @@ static int validate_node(struct ini_file *file, const struct conf *conf, size_t 
 }
 
 /*
- * cman needs a cluster key, and userbridge accepts none. Other providers use one if the file
- * exists.
+ * cman needs a cluster key, and userbridge accepts none. Any other provider uses a key if the key
+ * file exists.
  */
 static bool provider_uses_key(const struct conf *conf)
 {

@@ -73,7 +73,7 @@ bool conf_is_witness(const struct conf *conf, uint32_t nodeid);
 uint16_t conf_port(const struct conf *conf);
 /* Returns NULL if @nodeid is not configured. */
 const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
-/* Returns the section header of @nodeid, followed by the node's name if it has one. */
+/* Returns "[node N]" for @nodeid, followed by the node's name if it has one. */
 struct section_label conf_section_label(const struct conf *conf, uint32_t nodeid);
 const char *conf_format_address(int family, const void *addr, char *text, size_t len);
 /* If the kernel error @text quotes an option, returns that option's line in NAME.conf, or 0. */
@@ -98,9 +98,9 @@ const struct conf_node *conf_find_node_for_host(const struct conf *conf,
 						char *error, size_t len);
 
 /*
- * Save the node ID of @self on disk. Fails if this host last joined as another node of @conf,
- * because the host may have been given that address by mistake, and the wrong host would be fenced.
- * Does nothing if the host name matches the name of @self. Returns an exit code.
+ * Save the node ID of @self on disk. Fails if this host last joined as a different node of @conf:
+ * the host may have been given the address of @self by mistake, and a fence would then hit the
+ * wrong host. Does nothing if the host name matches the name of @self. Returns an exit code.
  */
 int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self);
 

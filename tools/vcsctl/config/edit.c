@@ -204,7 +204,8 @@ static uint32_t find_unfenceable_node(const struct conf *conf, const struct conf
 /*
  * Returns true if @nodeid needs its own section in fence.conf. If the file has no node sections,
  * the plug number defaults to the node ID. That default is unsafe for a node that is added after
- * another node was removed, because the gap in the node IDs may not exist in the plug numbers.
+ * another node was removed, because the new node gets a new ID but might use the removed node's
+ * plug.
  */
 static bool node_needs_fence_section(const struct conf *conf, const struct config *config,
 				     uint32_t nodeid)
@@ -387,7 +388,7 @@ int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sect
 	if (!text)
 		return errno == ENOENT ? 0 : fence_conf_set_io_error(conf, error);
 	before = fence_conf_parse_text(conf, text, error);
-	/* Empty @sections remove node @nodeid, which may then be left without a fence device. */
+	/* Empty @sections mean that @nodeid is being removed, so it needs no fence device. */
 	was_complete = before && json_object_size(sections) && !find_unfenceable_node(conf, before);
 	config_free(before);
 	ret = fence_sections_apply(conf, &text, nodeid, sections, error);

@@ -137,8 +137,8 @@ static bool query_reserve_module_disk(const struct conf *conf, const char *wwid,
 }
 
 /*
- * Returns true if the kernel has applied the state in @disk. A disk in state REMOVING must also be
- * unused. A disk that is being added must also have this node's key registered.
+ * Returns true if the kernel has applied the state in @disk. In state REMOVING, the disk must also
+ * be unused. If the disk is being added, this node's key must also be registered on it.
  */
 static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk *disk)
 {

@@ -14,8 +14,8 @@
 #include "override.h"
 
 /*
- * Returns true if all @pending fences are in the state "storage-fenced". Confirming these fences
- * asserts that the node has rebooted, not that it is powered off.
+ * Returns true if all @pending fences are in the state "storage-fenced". By confirming such fences,
+ * the administrator asserts that the node has rebooted, not that it is powered off.
  */
 static bool all_fences_are_storage_fenced(const json_t *pending)
 {

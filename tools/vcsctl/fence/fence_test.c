@@ -175,7 +175,9 @@ struct fence_test {
 	struct target *target;
 	const struct device *device;	/* selected device; see next_device_under_test() */
 	uint64_t took_ms;		/* how long the agents took to fence the node */
-	/* Identifies the distrust records of this test, so that the test removes only those. */
+	/*
+	 * Tags the records that mark devices as distrusted, so that the test removes only its own.
+	 */
 	char record_id[DISTRUST_INCARNATION_SIZE];
 	struct liveness liveness;
 	/* Liveness scores before and after the fence, indexed like conf.nodes. */
@@ -283,7 +285,9 @@ static int set_fence_delay_in_nodelist(struct change *change, struct nodelist *n
 	return VCSCTL_OK;
 }
 
-/* Set the fence delay once the target has rejoined: a nodelist change needs both nodes. */
+/*
+ * Set the fence delay once the target has rejoined; both nodes must be up to change the nodelist.
+ */
 static int fence_delay_set_after_rejoin(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
@@ -439,7 +443,8 @@ static void set_termination_signal_handler(sighandler_t handler)
 
 /*
  * Fence the target with all tested devices, verify the effect, then switch the power devices back
- * on. Run "on" even if an agent failed, because its device may have cut the power anyway.
+ * on. Run the action "on" even if an agent failed, because the agent's device may have cut the
+ * power anyway.
  */
 static int fence_target_and_restore(struct fence_test *test)
 {
@@ -538,7 +543,7 @@ static int make_target_leave_cluster(const struct fence_test *test)
 				    test->label) : VCSCTL_OK;
 }
 
-/* Print the device's IP address too: a BMC is identified by its address, not by a plug. */
+/* Print @device, including its IP address, because a BMC has no plug number to identify it. */
 static void print_device(const struct device *device)
 {
 	const char *address = device_get_option(device, "ip");

@@ -2,10 +2,10 @@
 /*
  * Detecting writers on a cluster's GFS2 filesystems from their on-disk journals.
  *
- * Each commit appends a log header with a higher sequence number, so a journal whose highest number
- * changes has a running owner. The last header also shows whether the journal is clean, which is
- * the case after an unmount or a replay. A running node that does not write commits nothing, so the
- * disk heartbeats are watched too.
+ * Each commit appends a log header with a higher sequence number, so if a journal's highest
+ * sequence number changes, the node that owns the journal is running. The last header also shows
+ * whether the journal is clean, which is the case after an unmount or a replay. A running node that
+ * does not write commits nothing, so the disk heartbeats are watched too.
  */
 #include <endian.h>
 #include <errno.h>
@@ -244,10 +244,10 @@ static bool local_journal_is_live(const char *lock_table)
 }
 
 /*
- * Returns the ID of the journal that the local mount writes to, or -1. The sysfs file "jid" is
- * valid only while the journal is live, which also rules out a spectator mount. A mount that is
- * still waiting for its ID shows 0, and a withdrawn mount shows an ID that may now belong to
- * another node.
+ * Returns the ID of the journal that the local mount writes to, or -1. Trust the sysfs file "jid"
+ * only while the journal is live. The file shows 0 while the mount is still waiting for its ID, and
+ * after a withdrawal it shows an ID that may now belong to another node. A spectator mount never
+ * has a live journal.
  */
 static int local_journal_id(const char *lock_table)
 {
@@ -395,8 +395,8 @@ static bool sysfs_has_file(const char *sysfs, const char *pattern)
 /*
  * Returns true if the block device has a device number and at least MIN_DEVICE_SECTORS sectors, and
  * neither the device nor its parent has holders. If there are holders, the device stacked on top is
- * examined instead. Otherwise, one failed path of a multipath device would make a readable disk
- * look unreadable.
+ * examined instead. Examining each path of a multipath device would make a readable disk look
+ * unreadable whenever one path has failed.
  */
 static bool device_should_be_examined(const char *sysfs)
 {

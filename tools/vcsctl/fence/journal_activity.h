@@ -21,7 +21,10 @@ struct journal_peers {
 	uint64_t journals;
 	/* A live peer that has the filesystem mounted, but whose journal ID is unknown; or 0. */
 	uint32_t unidentified_node;
-	/* Number of active journals outside @journals that peers with unknown IDs may own. */
+	/*
+	 * How many journals not in @journals may be active, because some peers' journal IDs are
+	 * unknown.
+	 */
 	unsigned int tolerated;
 };
 
@@ -56,7 +59,7 @@ struct journal_activity {
 	/* Lock table of a filesystem in which an unknown node is writing to journal @journal. */
 	char active[GFS2_LOCKNAME_LEN];
 	unsigned int journal;
-	/* If no journal is being written: a node that writes disk heartbeats to @active, or 0. */
+	/* The ID of the node, if @active was detected by a disk heartbeat alone; otherwise 0. */
 	uint32_t heartbeat_node;
 	/* A live peer whose journal ID is unknown, and which may own @journal; 0 if none. */
 	uint32_t possible_owner;

@@ -8,7 +8,8 @@
  * 1. Refuse the override if the network or the shared disks show that the node is running, or if
  *    this host cannot read one of its disks, lacks the disk of a GFS2 entry in /etc/fstab, or is a
  *    witness, which has no disks. Also refuse if a remaining node may have been storage-fenced.
- * 2. Try the node's fence devices. Step 1 keeps a mistyped name from powering off a healthy host.
+ * 2. Try to power off the node with its fence devices. This comes after step 1, so that a mistyped
+ *    node name does not power off a healthy host.
  * 3. If the devices fail, refuse if a missing node has mounted a disk that this host lacks. Then
  *    watch the journals long enough to detect a writer that never syncs.
  *
@@ -47,7 +48,7 @@ enum power_state { POWER_UNKNOWN = -1, POWER_ON = 0, POWER_OFF = 2 };
 struct override {
 	struct vcsctl *ctl;
 	struct conf conf;
-	/* The nodes that the administrator declared off; .family is 0 if the address is unknown. */
+	/* The nodes that the administrator says are off; .family is 0 if the address is unknown. */
 	struct conf_node nodes[VCS_NODELIST_MAX_NODES];
 	/* The fence devices of each of @nodes; NULL for a node that has no usable device. */
 	struct target *targets[VCS_NODELIST_MAX_NODES];
@@ -352,7 +353,7 @@ static int load_fence_devices(struct override *override)
 	return VCSCTL_OK;
 }
 
-/* Mark the nodes as declared off, so that vcs-fenced does not power them back on after a fence. */
+/* Record that the nodes must stay off, so that vcs-fenced does not power them on after a fence. */
 static void mark_nodes_declared_off(struct override *override)
 {
 	const char *cluster = override->conf.cluster, *label;
@@ -429,7 +430,7 @@ static int check_no_packets_from_nodes(const struct override *override,
 	return ret;
 }
 
-/* Refuse if any address of the nodes, on any link, replies to a ping or sends packets. */
+/* Refuse the override if any of the nodes replies to a ping or sends packets, on any link. */
 static int check_no_network_activity(const struct override *override)
 {
 	struct conf_node *targets = calloc(override->nr_nodes * VCS_LINKS_MAX, sizeof(*targets));
@@ -494,8 +495,8 @@ static int check_no_unknown_gfs2_writer(const struct override *override,
 
 /*
  * Returns the name of @member's lockspace if the lockspace could be a GFS2 filesystem whose disk is
- * not in @found. Otherwise returns NULL. If this node also uses the lockspace but has no GFS2 disk
- * for it, the lockspace belongs to another DLM application.
+ * not in @found. Otherwise returns NULL. Also returns NULL if this node uses the lockspace too:
+ * since this node has no GFS2 disk for it, the lockspace must belong to another DLM application.
  */
 static const char *get_lockspace_if_disk_missing(const struct cluster_snapshot *snapshot,
 						 const json_t *member, const json_t *found)
@@ -539,7 +540,7 @@ static int check_missing_nodes_use_visible_disks(const struct override *override
 	return VCSCTL_OK;
 }
 
-/* Warn about filesystems whose journals were not checked, even if only other nodes mount them. */
+/* Warn about each filesystem whose journals were not checked, including those not mounted here. */
 static void report_unchecked_filesystems(const struct override *override, json_t *found)
 {
 	const char *cluster = override->conf.cluster, *name;
@@ -626,8 +627,9 @@ static int check_journals_for_commit_interval(const struct override *override)
 /*
  * Check the journals for writers, then power off the nodes. If the fence devices do not confirm the
  * power-off, also check the mounts of the missing nodes, and watch the journals for longer. After a
- * confirmed power-off, skip the check of the mounts. That check requires a local disk for each
- * lockspace of a missing node, which is impossible if the lockspace does not belong to GFS2.
+ * confirmed power-off, skip the check of the mounts. That check requires this host to see a GFS2
+ * disk for each lockspace of a missing node, so it can fail on a lockspace that does not belong to
+ * GFS2.
  */
 static int verify_no_writers_then_fence(struct override *override)
 {
@@ -667,8 +669,8 @@ static bool has_storage_fence_level(const struct config *config, const char *clu
 }
 
 /*
- * Refuse the override if a member of this inquorate partition may have been storage-fenced. The
- * missing nodes could have fenced that member and recovered its locks before they went missing. A
+ * Refuse the override if a member of this inquorate partition may have been storage-fenced. Before
+ * the missing nodes went down, they could have fenced that member and recovered its locks. A
  * storage-fenced node keeps running, and must not resume with its old locks and caches.
  */
 static int refuse_if_maybe_storage_fenced(const struct override *override)
@@ -764,8 +766,8 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 /*
  * Refuse the join if a journal is unclean and another node in fence.conf is powered on. Neither
  * fact is enough on its own: the journal could be unclean because this node crashed, and the
- * powered-on node may never have been added to the cluster. Skip this test if NAME.nodelist exists,
- * because that file cannot be edited by hand and so lists every node.
+ * powered-on node may never have been added to the cluster. Skip this check if NAME.nodelist
+ * exists: that file cannot be edited by hand, so no node can have been deleted from it by mistake.
  *
  * Treat a filesystem that cannot be examined like one with an unclean journal. Such a filesystem
  * alone must not prevent the join, because a shared logical volume is never active before the join.

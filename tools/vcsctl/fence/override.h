@@ -6,10 +6,10 @@
 #include "vcsctl/vcsctl.h"
 
 /*
- * Look for evidence that any of @nodeids is still running, and then try to power them off. The call
- * takes about five seconds, plus the run time of the fence agents. The call takes 35 seconds longer
- * if the devices do not confirm the power-off and this host has a GFS2 filesystem of the cluster.
- * @cluster is a cluster name or the path of its configuration file.
+ * Look for evidence that any node in @nodeids is still running. If there is none, try to power off
+ * the nodes. The call takes about five seconds, plus the run time of the fence agents. The call
+ * takes 35 seconds longer if the devices do not confirm the power-off and this host has a GFS2
+ * filesystem of the cluster. @cluster is a cluster name or the path of its configuration file.
  *
  * Returns VCSCTL_OK if there is no such evidence. Otherwise the reason has been printed, and the
  * override must not proceed.
@@ -20,9 +20,9 @@ int override_verify_nodes_off(struct vcsctl *ctl, const char *cluster,
 /*
  * Check that it is safe to join with a nodelist that contains only @self. A single node is always
  * quorate and never fences, so neither quorum nor fencing would prevent a split brain. Fails if
- * another host is writing to a GFS2 filesystem of @cluster, or if a journal is unclean or
- * unavailable and another node in fence.conf is powered on. @cluster is a cluster name or the path
- * of its configuration file. Returns an exit code.
+ * another host is writing to a GFS2 filesystem of @cluster. Also fails if another node in
+ * fence.conf is powered on while a journal is unclean or unavailable. @cluster is a cluster name or
+ * the path of its configuration file. Returns an exit code.
  */
 int override_verify_single_node_join(struct vcsctl *ctl, const char *cluster, uint32_t self);
 

@@ -20,8 +20,9 @@
 #include "test_common.h"
 
 /*
- * A reset before this time fails the test. Either the watchdog did not cause the reset, or the
- * watchdog expires so early that it could also reset a node that still holds its lease.
+ * The test fails if the target resets sooner than this. In that case, either the watchdog did not
+ * cause the reset, or the watchdog expires so early that it could also reset a node that still
+ * holds its lease.
  */
 #define RESET_MIN_MS		((VCS_RESERVE_WATCHDOG_S - 2) * 1000)
 #define RESET_TIMEOUT_S		60	/* WATCHDOG_DEAD_MS plus time for a reboot */
@@ -92,8 +93,9 @@ static int reserve_test_prompt(const struct reserve_test *test)
 }
 
 /*
- * Record the members, and whether the target has a watchdog. Fails if the target has no reservation
- * key to preempt, or does not respond to both ssh and ping.
+ * Record the current members, and whether the target has a watchdog. Fails if the target has no
+ * reservation key to preempt, or cannot be reached by ssh. A target with a watchdog must also
+ * respond to ping.
  */
 static int check_target_prerequisites(struct reserve_test *test)
 {
@@ -301,8 +303,9 @@ static int target_wait_for_boot(const struct reserve_test *test)
 }
 
 /*
- * Check that vcs-watchdogd on the target has not marked the watchdog as too slow. The reset time
- * that this node measured may be too short, because a lost ping reply looks like the reset.
+ * Check that vcs-watchdogd on the target has not marked the watchdog as too slow. This node's own
+ * measurement can underestimate the reset time, because a lost ping reply is mistaken for the
+ * reset.
  */
 static int verify_watchdog_not_marked_slow(const struct reserve_test *test)
 {
@@ -326,7 +329,7 @@ static int test_with_watchdog(struct reserve_test *test)
 
 	if (ret)
 		return ret;
-	/* Even if the reset time was wrong, the node is down, so verify that it is fenced. */
+	/* The target is now down, so verify its fence even if the reset came too early or late. */
 	watchdog_ret = watchdog_check_reset_time(test);
 	ret = verify_key_was_preempted(test) ?: verify_lease_expiry(test) ?:
 	      verify_other_members_survived(test) ?: watchdog_ret ?: target_wait_for_boot(test) ?:

@@ -44,7 +44,7 @@ static int spawn_and_wait(const char *const *argv)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : REMOTE_UNKNOWN;
 }
 
-/* Returns false if the untrusted @name is empty, or ssh could parse it as user@host or a URI. */
+/* Returns false if the untrusted @name is empty, or if ssh could parse it as user@host or a URI. */
 static bool is_safe_ssh_host_name(const char *name)
 {
 	return *name && !strpbrk(name, "@:/");

@@ -23,11 +23,13 @@ void test_record_delete(const char *cluster, uint32_t nodeid, uint64_t digest);
 /* The remaining functions return an exit code. */
 
 int test_record_save(const char *cluster, uint32_t nodeid, uint64_t digest);
-/* Fail unless the cluster is quorate, and will remain so without the target. */
+/* Fail if the cluster is inquorate, or would become inquorate without the target. */
 int check_quorum_without_target(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Unmount GFS2 on the target. The node stays a member, so that its shared LVs remain active. */
 int target_unmount_gfs2(struct vcsctl *ctl, const char *cluster, const struct conf_node *node);
-/* Lock out other fence tests until this process exits; they would distort the results. */
+/*
+ * Hold a lock until this process exits, because a concurrent fence test would distort the results.
+ */
 int fence_test_acquire_lock(void);
 
 #endif

@@ -362,9 +362,9 @@ static int report_join_error(const struct join_request *join, const struct vcs_e
 	const char *where = config_error_location(join, e->text);
 
 	/*
-	 * EEXIST means that the cluster was already joined with different options. Treat this as a
-	 * warning if a nodelist change may have rewritten NAME.conf since, or if
-	 * @join->adopt_existing is set.
+	 * EEXIST means that the cluster was already joined with different options. Only warn if a
+	 * nodelist change may have rewritten NAME.conf since that join, or if @join->adopt_existing
+	 * is set.
 	 */
 	if (e->err == EEXIST && join->conf &&
 	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {

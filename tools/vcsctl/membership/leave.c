@@ -265,7 +265,7 @@ static int leave_all(struct vcsctl *ctl, const struct leave_args *args)
 
 enum { OPT_WAIT = 256, OPT_NO_WAIT };
 
-/* Handles "leave" and "down". Only "down" succeeds if there is nothing to leave. */
+/* Handles "leave" and "down". If no cluster is joined, "leave" fails but "down" succeeds. */
 static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {

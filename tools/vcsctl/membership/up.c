@@ -43,8 +43,8 @@ static void save_bootstrap_record_if_all_joined(const struct conf *conf, const j
 }
 
 /*
- * Fail if @conf omits a former member. Skip this check if NAME.nodelist exists, because that file
- * overrides @conf. "vcsctl node remove", for example, creates the file.
+ * Fail if @conf omits a former member. Skip this check if NAME.nodelist exists, as it does after
+ * "vcsctl node remove", because that file overrides @conf.
  */
 static int check_conf_lists_former_members(const struct conf *conf)
 {
@@ -119,7 +119,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 
 /*
  * Try to leave after this node was removed from the nodelist (safety.rst, T3). The leave fails
- * while the cluster is in use, so the caller retries.
+ * while local filesystems or services use the cluster, so the caller retries.
  */
 static void service_leave_after_removal(struct vcsctl *ctl, const char *cluster)
 {

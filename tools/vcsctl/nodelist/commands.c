@@ -251,7 +251,7 @@ struct remove_args {
 	/* For each of @nodeids, whether to confirm its fence once the removal has been forced. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
-	bool may_be_outdated;	/* an offline node may think it still has a vote */
+	bool may_be_outdated;	/* an offline node may have missed the loss of its vote */
 };
 
 static int revoke_votes_in_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
@@ -474,8 +474,8 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 
 /*
  * Returns true if this command may confirm the fence of @nodeid after forcing its removal. Returns
- * false if the node is already marked as removed and no nodelist change is in progress (even
- * config_version).
+ * false if the node is already marked as removed and no nodelist change is in progress
+ * (config_version is an even number).
  */
 static bool may_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 {
@@ -718,7 +718,7 @@ static int add_new_key_to_nodelist(struct change *change, struct nodelist *nodel
 	const struct nodelist_entry *node;
 
 	(void)unused;
-	/* Refuse during a node removal: the removed node could still receive the new key. */
+	/* Do not rotate the key while a node is being removed: that node could get the new key. */
 	nodelist_for_each(node, nodelist)
 		if (node->state == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,

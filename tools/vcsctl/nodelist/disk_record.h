@@ -4,9 +4,9 @@
  * for the user data, so it stays in the "disk =" lines of NAME.conf:
  *
  *	"disk_changes"	{ WWID: an enum vcs_disk_state, or DISK_UNLISTED }. Each node applies these
- *			to its own file. They are dropped when all nodes have stored them.
- *	"disk_digest"	The digest of the list after these changes. The first online change creates
- *			it, and it is never dropped.
+ *			changes to its NAME.conf. Dropped once all nodes have stored the changes.
+ *	"disk_digest"	The digest of the list after these changes. The first online change of
+ *			the disk list creates this entry, which is never dropped.
  */
 #ifndef VCSCTL_DISK_RECORD_H
 #define VCSCTL_DISK_RECORD_H

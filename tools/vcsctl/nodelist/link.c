@@ -137,7 +137,7 @@ const struct vcsctl_cmd cmd_link_add = {
 	.run = link_add_main,
 };
 
-/* Returns a bitmap of the links that reply to a ping, and so work in both directions. */
+/* Returns a bitmap of the links on which @node replies to ping. Such links work both ways. */
 static unsigned int ping_node_on_all_links(const struct nodelist_entry *node)
 {
 	unsigned int replied = 0;
@@ -167,7 +167,7 @@ static int refuse_to_remove_last_link(struct change *change, uint32_t nodeid, un
 }
 
 /*
- * Fail if @link is the only link on which a node replies to ping. The kernel's link states are not
+ * Fail if any node replies to ping on @link but on no other link. The kernel's link states are not
  * enough, because they cover only inbound packets. The pings can take seconds, so they are sent
  * only once, outside the retry loop of change_apply().
  */

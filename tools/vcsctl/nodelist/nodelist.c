@@ -205,7 +205,7 @@ bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist)
 	       (nodelist->stored_version > 0 ? nodelist->stored_version : 0);
 }
 
-/* A change is polled, because the kernel sends no event when a member has stored the nodelist. */
+/* Poll for progress, because the kernel sends no event when a member has stored the nodelist. */
 #define CHANGE_POLL_MS		100
 #define CHANGE_BACKOFF_MS	500
 #define CHANGE_PROGRESS_MS	3000
@@ -229,10 +229,10 @@ static bool arg_is_cluster_name_or_path(const char *arg)
 }
 
 /*
- * Check that the initial nodelist omits no former member. vcsctl normally checks this when it
- * joins, but a join through the module parameter join= bypasses vcsctl. The check must precede the
- * first nodelist change: afterwards, a hand-edited address cannot be distinguished from an address
- * that the cluster has agreed on.
+ * Check that the initial nodelist omits no former member. vcsctl normally checks this before it
+ * joins the cluster, but a join through the module parameter join= bypasses vcsctl. The check must
+ * precede the first nodelist change: afterwards, a hand-edited address cannot be distinguished from
+ * an address that the cluster has agreed on.
  */
 static int change_check_initial_nodelist(const struct change *change)
 {
@@ -312,16 +312,16 @@ void change_attach_fence_sections(const struct change *change, struct nodelist *
 {
 	uint64_t at = json_integer_value(nodelist_user_data_get(nodelist, nodeid, "at"));
 
-	/* The sections may contain passwords, so they are distributed only with a cluster key. */
+	/* The sections may contain passwords, so distribute them only if the cluster has a key. */
 	if (change->conf.no_key ||
 	    (at > change->base_version &&
 	     json_equal(sections, nodelist_user_data_get(nodelist, nodeid, "fence"))))
 		return;
 	nodelist_user_data_set(nodelist, nodeid, "fence", json_incref(sections));
 	/*
-	 * Tag the sections with the even config_version that the nodelist will have once this
-	 * change is complete. Do not use the odd, in-progress version, because a different change
-	 * may reuse that number after a power failure.
+	 * Tag the sections with the config_version that the nodelist will have once this change is
+	 * complete (an even number). Do not use the odd-numbered, in-progress version, because a
+	 * different change may reuse that number after a power failure.
 	 */
 	nodelist_user_data_set(nodelist, nodeid, "at", json_integer(nodelist->config_version + 2));
 }
@@ -534,7 +534,8 @@ static int change_try_apply(struct change *change, change_edit_fn edit, void *ar
 		   cur->config_version > change->expected_version) {
 		/*
 		 * A concurrent command may have undone this change. Give that command time to see
-		 * its own result and exit, or the two commands would keep undoing each other.
+		 * its own result and exit. Otherwise, the two commands would keep undoing each
+		 * other's changes.
 		 */
 		change->expected_version = 0;
 		poll(NULL, 0, CHANGE_BACKOFF_MS);

@@ -5,15 +5,15 @@
  * The nodelist's user data distributes the settings that the kernel does not interpret. It is a
  * JSON object keyed by node ID:
  *
- *	{ "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
+ * { "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
  *
  * "fence" holds fence.conf sections; see config/edit.h. "at" is the config_version that introduced
- * the sections. A node applies the sections only if the version that it has stored is lower than
- * "at".
+ * the sections. A node applies the sections only if its stored config_version is lower than "at".
  *
  * Once every node has stored the user data, the data is pruned to { "dropped": N }, where N is the
- * highest "at" that was pruned. A node that joins with a stored version below N was restored from a
- * backup, and has missed fence.conf updates that are no longer available.
+ * highest "at" that was pruned. If a node joins with a stored config_version below N, that node
+ * must have been restored from a backup, and has missed fence.conf updates that are no longer
+ * available.
  */
 #ifndef VCSCTL_NODELIST_H
 #define VCSCTL_NODELIST_H

@@ -3,10 +3,10 @@
  * vcsctl quorum force: continue without a majority, after the missing nodes have been powered off.
  *
  * The command forces a nodelist in which the missing nodes have no votes. Unlike removed nodes, the
- * missing nodes can rejoin. If they come back as a separate partition, their old nodelist still
- * lists the surviving nodes, so that partition fences the survivors before writing to the storage.
- * A fenced survivor does not rejoin as long as the missing nodes could be running their own cluster
- * (safety.rst, T5).
+ * missing nodes can rejoin. The missing nodes may also come back as a separate partition. Their old
+ * nodelist still lists the surviving nodes, so they then fence the survivors before writing to the
+ * storage. A fenced survivor does not rejoin as long as the missing nodes could be running their
+ * own cluster (safety.rst, T5).
  */
 #include <poll.h>
 #include <string.h>
@@ -22,9 +22,9 @@ struct missing_nodes {
 	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
 	uint32_t votes[VCS_NODELIST_MAX_NODES];	/* before this command */
 	/*
-	 * The members and the pending fences, as read before the nodes were verified to be off.
-	 * Only these incarnations may be confirmed as fenced, because a node may boot again at any
-	 * time.
+	 * A snapshot of the members and the pending fences, taken before the missing nodes were
+	 * verified to be off. Only the incarnations in the snapshot may be confirmed as fenced,
+	 * because a node may boot again at any time.
 	 */
 	json_t *incarnations;
 };
@@ -46,8 +46,9 @@ static bool node_sends_heartbeats(const struct nodelist_entry *node)
 }
 
 /*
- * Fail unless the command names every node that sends no heartbeats. Even a node without a vote may
- * be writing to the shared storage, so each such node must be verified to be off.
+ * Fail unless the command line lists every missing node, that is, every node that sends no
+ * heartbeats. A missing node must be verified to be off even if it has no vote, because it may be
+ * writing to the shared storage.
  */
 static int check_all_missing_nodes_listed(struct change *change,
 					  const struct missing_nodes *missing)

@@ -107,8 +107,8 @@ static int store_fence_sections_of_version(const struct conf *conf, const struct
 		if (!json_is_object(sections) || fence_sections_version(nodelist, node) != version)
 			continue;
 		/*
-		 * Keep the section of a node that is being removed until the change is complete,
-		 * because the node may still have to be fenced.
+		 * Do not delete a removed node's fence.conf section until the nodelist change is
+		 * complete, because the node may still have to be fenced.
 		 */
 		if (nodelist->config_version % 2 && !json_object_size(sections))
 			continue;
@@ -264,7 +264,7 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 /*
  * Returns true if this node has missed a fence.conf update, as after a restore from backup. The
  * outdated fence.conf could cause the wrong host to be powered off. The caller therefore does not
- * store the nodelist, which makes vcs-fenced refuse to fence. Returns false if the nodelist file is
+ * store the nodelist, and vcs-fenced then refuses to fence. Returns false if the nodelist file is
  * already current. Also returns false if this node's removal is complete: a removed node never
  * fences again, and must be able to store that removal (safety.rst, T3).
  */
@@ -334,10 +334,7 @@ static enum store_result store_nodelist_and_notify_kernel(struct vcsctl *ctl, st
 	vcsctl_put_string(ctl, VCS_A_CLUSTER, conf->cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
 	put_stored_disk_list_attr(ctl, conf, nodelist);
-	/*
-	 * Ignore the errors that mean that the nodelist has changed again, or that this node has
-	 * left.
-	 */
+	/* It is not an error if the nodelist has changed again, or if this node has left. */
 	err = vcs_client_call(ctl->client, NULL, NULL);
 	if (!err || err == -ESTALE || err == -ENOTCONN || err == -ENOENT)
 		return STORE_DONE;

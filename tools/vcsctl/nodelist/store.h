@@ -7,7 +7,7 @@
  * NAME.conf, NAME.key and fence.conf are updated to match. The following order is safe against a
  * power failure at any point:
  *
- * 1. Write fence.conf. This comes first because its updates are not reapplied after step 2.
+ * 1. Write fence.conf. This comes first, because its updates count as applied once step 2 is done.
  * 2. Write NAME.nodelist.
  * 3. Write NAME.key and NAME.conf, which are also regenerated at every startup.
  * 4. Notify the kernel.

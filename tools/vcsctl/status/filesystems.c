@@ -41,7 +41,7 @@ static const char *filesystem_state_from_listener(const json_t *cluster, const j
 		return "blocked";
 	if (strcmp(phase, "running"))
 		return "recovering";
-	/* A cluster-level wait, for example for a suspect node, may block only some processes. */
+	/* While the cluster waits, for example for a suspect node, some processes may block. */
 	return *vcs_json_str(cluster, "waiting_for") ? "possibly blocked" : "active";
 }
 
@@ -76,8 +76,8 @@ void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster)
 
 	/*
 	 * Report nothing if vcs_dlm is loaded, because that module always has a DLM with the direct
-	 * I/O fix. Only vcs-dlmd advertises the fix by joining DLM_FIX_GROUP, so vcs_dlm nodes
-	 * would appear to lack the fix.
+	 * I/O fix. vcs-dlmd advertises the fix by joining DLM_FIX_GROUP, but vcs_dlm does not, so
+	 * its nodes would appear to lack the fix.
 	 */
 	if (!cluster_in_state(cluster, "member") || vcs_dlm_is_loaded())
 		return;
@@ -92,8 +92,8 @@ void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster)
 	if (!has_lockspace || state.overflow)
 		return;
 	/*
-	 * List the nodes that lack the fix. Skip a node that has not joined a lockspace yet: it
-	 * does not use the DLM, and its mount may still be refused.
+	 * List the nodes that lack the direct I/O fix. Skip a node that has not joined a lockspace
+	 * yet: that node is not using the DLM, and may yet be refused the mount.
 	 */
 	unfixed = json_array();
 	while ((nodeid = direct_io_next_node_without_fix(&state, IN_LOCKSPACE, nodeid)))
@@ -160,8 +160,8 @@ const char *format_rejoin_advice(const char *cluster, char text[STALL_TEXT_MAX])
 }
 
 /*
- * Returns true if nothing listens on vcs-dlmd's socket. Returns false if in doubt, for example
- * without permission to connect.
+ * Returns true if no process is listening on vcs-dlmd's socket. Returns false if that cannot be
+ * determined, for example because the caller has no permission to connect.
  */
 static bool dlmd_is_stopped(void)
 {

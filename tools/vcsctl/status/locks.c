@@ -54,7 +54,7 @@ static const char *lockspace_name(const json_t *lockspace)
 /*
  * GFS2 locks (glocks), which include flock(), come from /sys/kernel/debug/gfs2/CLUSTER:NAME/glocks.
  * That file has a "G:" line for each glock, followed by an "H:" line for each holder or waiter. The
- * file is read twice, to ignore waits that end within a second.
+ * file is sampled twice, so that waits shorter than a second can be ignored.
  */
 
 enum { GLOCK_INODE = 2, GLOCK_IOPEN = 5, GLOCK_FLOCK = 6 };
@@ -365,7 +365,7 @@ static bool fdinfo_has_inode(const char *path, uint64_t inode)
 	return strtoull(number, NULL, 10) == inode;
 }
 
-/* GFS2 records no PIDs for flock(), so assign @pid to the first local process without a PID. */
+/* GFS2 records no PIDs for flock(), so store @pid in the first local entry that lacks a PID. */
 static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 {
 	json_t *process;
@@ -527,8 +527,8 @@ static void format_processes(const json_t *processes, int64_t local, char *text,
 }
 
 /*
- * Format the holders of @lock. If none is known, print "this node's kernel" when a remote node is
- * waiting, or else name the DLM master.
+ * Format the holders of @lock. If no holder is known, the text is "this node's kernel" if the first
+ * waiter is remote, and names the DLM master if that waiter is local.
  */
 static void format_holders(const json_t *lock, int64_t local, char *text, size_t size)
 {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl log. With --follow, an event only triggers another dump of the log. The sequence numbers
- * in the dump then show what is new, so lost events cause neither gaps nor duplicates.
+ * vcsctl log. With --follow, events are not printed directly; each event triggers another dump of
+ * the log. The sequence numbers in the dump then show what is new, so lost events cause neither
+ * gaps nor duplicates.
  */
 #include <ctype.h>
 #include <errno.h>

@@ -11,7 +11,7 @@ struct log_reader {
 	const char *cluster;
 	uint32_t nodeid;	/* show only the entries about this node; 0 for all */
 	time_t since;		/* show only the entries from this time on */
-	time_t today;		/* start time of the command; entries of other days need a date */
+	time_t today;		/* when vcsctl started; entries from other days show their date */
 	FILE *out;
 
 	/* Sequence number and time of the newest entry read so far; 0 if none. */

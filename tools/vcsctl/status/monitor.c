@@ -342,7 +342,9 @@ static int monitor_loop(struct monitor *m)
 		monitor_check_module_reload(m);
 		if (m->resync_reason)
 			monitor_resync(m);
-		/* Exit if stdout was closed. SIGPIPE may be ignored, so do not rely on it. */
+		/*
+		 * Exit if stdout was closed. Do not rely on SIGPIPE, which might be set to SIG_IGN.
+		 */
 		if (ferror(stdout))
 			return VCSCTL_ERROR;
 	}
@@ -362,7 +364,7 @@ static int monitor_main(struct vcsctl *ctl, int argc, char **argv)
 	monitor_reset_sequence_numbers(&m);
 	if (vcs_watch_open(&m.watch, VCS_GENL_NAME, &e))
 		return vcsctl_fail_error(&e);
-	/* Subscribing may autoload the module, so resubscribe until the watch reports no change. */
+	/* Subscribing may autoload the module. Repeat if it was loaded or unloaded meanwhile. */
 	do {
 		vcs_client_close(ctl->client);
 		ctl->client = NULL;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The state of all nodes of a cluster, and "vcsctl node list". The kernel lists only the members of
- * the view. The other nodes come from the nodelist, and their state from the fences and the log.
+ * the view. The other nodes come from the nodelist, and their state is derived from the fence list
+ * and the cluster log.
  */
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -47,7 +48,7 @@ static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes,
 	json_t *node = nodes_find_or_add(nodes, nodeid);
 	char address[INET6_ADDRSTRLEN];
 
-	/* Keep a member's address from the view: a changed address applies only after a rejoin. */
+	/* For a member, keep the address in the view; a new address applies only after a rejoin. */
 	if (json_object_get(node, "votes"))
 		return;
 	json_object_set_new(node, "votes", json_integer(votes));
@@ -145,8 +146,8 @@ static bool log_entry_starts_join(const json_t *entry)
 
 /*
  * Return the last log entry that says why @nodeid is not a member, or NULL. Entries from before
- * @nodeid last joined are ignored. So is a refusal from before the local node's latest join,
- * because the configuration may have been corrected since.
+ * @nodeid last joined are ignored. A "refused" entry from before the local node's latest join is
+ * also ignored, because the configuration may have been corrected in the meantime.
  */
 static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 {
@@ -254,9 +255,7 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	bool in_view;
 	size_t i;
 
-	/*
-	 * Do not read the members after this node has left: the kernel would report a stale view.
-	 */
+	/* Skip the member dump if this node has left, because the kernel's view is then stale. */
 	if (cluster_has_view(cluster))
 		nodes = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
 	nodes = nodes ?: json_array();

@@ -27,8 +27,9 @@
 
 /*
  * The explanation of each wait cause; the first match is used. A @cause that ends with a colon
- * matches as a prefix. For the node ID after the colon, {node} expands to a label such as "node 3",
- * and {arg} to a command argument such as "3". Both expand to the node's name if it has one.
+ * matches as a prefix. The placeholders {node} and {arg} stand for the node whose ID follows the
+ * colon, and expand to that node's name. If the node has no name, {node} expands to a label such as
+ * "node 3", and {arg} to a command argument such as "3".
  */
 static const struct explanation {
 	const char *cause, *meaning, *remedy;
@@ -200,7 +201,7 @@ static bool dlm_is_releasing_lockspace(struct vcsctl *ctl, const char *cluster)
 		return dlm_has_memberless_lockspace(cluster);
 	/*
 	 * vcs_dlm keeps its observer registered until the DLM has released the last lockspace. The
-	 * test is also true for a moment during the first mount.
+	 * condition below is also briefly true during the first mount.
 	 */
 	return !cluster_has_lockspace(ctl, cluster) &&
 	       cluster_has_listener(ctl, cluster, "vcs_dlm");

@@ -8,7 +8,7 @@
 #define QUORUM_REMEDY \
 	"bring the missing nodes back or, if they are powered off, see \"vcsctl quorum force -h\""
 
-/* The remedy for a pending fence of a running node. The format takes the node's name. */
+/* Advice for when the target of a pending fence is still running. %s is the node's name. */
 #define RUNNING_NODE_REMEDY \
 	"if fencing keeps failing, power off %s by hand, then run \"vcsctl status\" again"
 
@@ -89,7 +89,7 @@ const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t 
 /* Returns this node's filesystems and lockspaces. @listeners is the dump of the listeners. */
 json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners);
 
-/* Set "direct_io" in @cluster as in "vcsctl status --json", unless no node has a lockspace. */
+/* If any node has a lockspace, add the "direct_io" object of "vcsctl status --json" to @cluster. */
 void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster);
 
 bool fence_daemon_is_running(void);
@@ -101,8 +101,8 @@ bool fence_daemon_is_running(void);
 	"\"systemctl enable --now vcs-dlmd@%s\""
 
 /*
- * Whether vcs-dlmd is needed but not running: this node is a member of @cluster, /etc/fstab lists
- * clustered GFS2, and vcs_dlm is not loaded.
+ * Whether vcs-dlmd is needed but not running. The daemon is needed if this node is a member of
+ * @cluster, /etc/fstab lists clustered GFS2, and vcs_dlm is not loaded.
  */
 bool dlmd_is_needed_but_stopped(const json_t *cluster);
 

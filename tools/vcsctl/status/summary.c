@@ -311,7 +311,7 @@ static unsigned int count_working_links(const json_t *node)
 	return nr;
 }
 
-/* Print the number of working links, and name the nodes that have fewer working links. */
+/* Print the highest number of working links that any node has, and name the nodes with fewer. */
 static void print_working_link_count(const struct summary *s)
 {
 	json_t *ids = json_array(), *node;
@@ -424,7 +424,7 @@ static void print_pending_fence(const struct summary *s, const json_t *fence)
 	print_field(s, "", "%s", text);
 }
 
-/* Unless verbose, print the result of the last attempt for only one fence, to save lines. */
+/* Print the pending fences. Without --verbose, only one of them gets a "last attempt" line. */
 static void print_pending_fences(const struct summary *s)
 {
 	const json_t *fence, *outcome = NULL;
@@ -635,7 +635,7 @@ static bool advise_on_pending_fence(const struct summary *s, bool only_prequorum
 	return false;
 }
 
-/* Returns false unless there are pending fences, and all of them have been confirmed. */
+/* If fences are pending and all of them have been confirmed, advise waiting and return true. */
 static bool advise_on_confirmed_fences(const struct summary *s, char *text)
 {
 	const json_t *fence;
@@ -680,9 +680,9 @@ static bool advise_on_running_nodes(const struct summary *s, char *text)
 }
 
 /*
- * Returns the vcsctl command that lets the cluster form without the nodes in @silent, which do not
- * respond to ping. Returns NULL if any of them may be running: a node whose join was refused has
- * sent packets, so that node may be running behind a firewall that drops ping.
+ * @silent lists the nodes that do not respond to ping. Returns the vcsctl command that lets the
+ * cluster form without those nodes. Returns NULL if the join of such a node was refused: that node
+ * has sent packets, so it may be running behind a firewall that drops ping.
  */
 static const char *suggest_override_command(const struct summary *s, const json_t *silent)
 {
@@ -720,16 +720,16 @@ static bool advise_on_unreachable_nodes(const struct summary *s, char *text)
 }
 
 /*
- * Write advice for an inquorate member. Completing a pending fence can be enough to regain quorum:
- * in a two-node cluster, or if the nodes that are waiting to join have enough votes.
+ * Write advice for an inquorate member. Completing a pending fence can restore quorum if the
+ * cluster has two nodes, or if the nodes that are waiting to join have enough votes.
  */
 static void advise_on_quorum(const struct summary *s, char *text)
 {
 	const char *provider = vcs_json_str(s->cluster, "provider");
 
 	/*
-	 * If the network between two nodes has failed, this command advises on each node to power
-	 * off the other, so also suggest repairing the network.
+	 * If the network between two nodes has failed, "vcsctl status" on either node advises
+	 * powering off the other node. Therefore also suggest repairing the network.
 	 */
 	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, false, text)) {
 		text_append(text, "; if only the network has failed, repair the network instead");

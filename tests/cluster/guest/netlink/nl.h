@@ -28,7 +28,7 @@ struct vcsnl_error {
  */
 typedef int (*vcsnl_fn)(int cmd, struct nlattr **attrs, void *arg);
 
-/* All return 0 or a negative errno, described in @e. */
+/* The int functions return 0, or a negative errno with details in @e. */
 int vcsnl_open(struct vcsnl *nl, struct vcsnl_error *e);
 void vcsnl_close(struct vcsnl *nl);
 int vcsnl_subscribe(struct vcsnl *nl, const char *group,
