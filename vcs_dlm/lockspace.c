@@ -17,11 +17,11 @@
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
+#include <linux/completion.h>
 #include <linux/module.h>
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include <linux/wait.h>
-#include <linux/workqueue.h>
 #include <net/net_namespace.h>
 
 #include "lockspace.h"
@@ -41,8 +41,6 @@
  * local DLM.
  */
 #define LEAVE_TIMEOUT		(2 * HZ)
-/* A GFS2 withdrawal is considered hung after this time. A normal one can take 15 seconds. */
-#define WITHDRAW_TIMEOUT	(60 * HZ)
 
 /* A recovery passes through these states in order. stop() resets the state to LS_STOPPED. */
 enum lockspace_state {
@@ -60,14 +58,13 @@ struct lockspace {
 	char name[DLM_LOCKSPACE_LEN + 1];
 	u32 local_nodeid;
 	struct plocks plocks;
-	struct delayed_work withdraw_timeout;
+	struct completion ended;		/* the listener has received ended() */
 	wait_queue_head_t queries_ended;
 
 	struct mutex lock;			/* protects all fields below */
 	enum lockspace_state state;
 	bool join_reported;			/* also read without the lock */
 	bool may_be_queried;			/* another member may query the local DLM */
-	bool withdrawing;
 	bool leaving;
 
 	/* From the last start(): */
@@ -364,8 +361,6 @@ static void lockspace_on_finish(struct vcs_listener *listener)
 		ls->state = LS_RUNNING;
 	lockspace_wake_leave_waiter_locked(ls);
 	lockspace_report_join_result_locked(ls, 0);
-	if (ls->withdrawing && !ls->leaving)
-		mod_delayed_work(system_long_wq, &ls->withdraw_timeout, WITHDRAW_TIMEOUT);
 	mutex_unlock(&ls->lock);
 }
 
@@ -417,6 +412,7 @@ static void lockspace_on_ended(struct vcs_listener *listener, int error)
 	/* Avoid -EINVAL, which mount(8) would report as a bad superblock. */
 	lockspace_report_join_result_locked(ls, error == -EINVAL ? -EPROTO : error);
 	mutex_unlock(&ls->lock);
+	complete(&ls->ended);
 }
 
 static const struct vcs_listener_ops lockspace_listener_ops = {
@@ -430,42 +426,26 @@ static const struct vcs_listener_ops lockspace_listener_ops = {
 /* Operations on behalf of the lockspace's user, normally GFS2 */
 
 /*
- * Have this node fenced if a GFS2 withdrawal hangs, because the filesystem would hold its locks
- * forever. A withdrawal cannot make progress during a recovery, so ignore a timeout that expires
- * during a recovery; lockspace_on_finish() restarts the timer.
+ * Have this node fenced. GFS2 does not wait for its outstanding writes when it withdraws, so only a
+ * fence makes it safe to give its locks to other nodes.
  */
-static void lockspace_withdraw_timeout_work(struct work_struct *work)
+static void lockspace_evict_local_node_locked(struct lockspace *ls)
 {
-	struct lockspace *ls = container_of(to_delayed_work(work), struct lockspace,
-					    withdraw_timeout);
-
-	mutex_lock(&ls->lock);
-	if (ls->state == LS_RUNNING && ls->change.nr_members > 1) {
-		pr_err("%s: GFS2 is hung in a withdrawal and still holds its locks\n", ls->name);
-		vcs_fence_node(&ls->listener, ls->local_nodeid, ls->local_incarnation,
-			       "a filesystem is hung in a withdrawal");
-	}
-	mutex_unlock(&ls->lock);
+	pr_err("%s: GFS2 has withdrawn after an error; this node will reboot\n", ls->name);
+	vcs_fence_node(&ls->listener, ls->local_nodeid, ls->local_incarnation,
+		       "a filesystem has withdrawn");
 }
 
 void lockspace_on_fs_state_change(void *data, enum dlm_user_state state)
 {
+	const char *cause = state == DLM_USER_RECOVERING ? "journals" : "";
 	struct lockspace *ls = data;
-	char cause[VCS_NAME_MAX + 1] = "";
-
-	if (state == DLM_USER_FAILING) {
-		plocks_shutdown(&ls->plocks);
-		snprintf(cause, sizeof(cause), "withdraw:%u", ls->local_nodeid);
-	} else if (state == DLM_USER_RECOVERING) {
-		strscpy(cause, "journals", sizeof(cause));
-	}
 
 	mutex_lock(&ls->lock);
-	if (!ls->withdrawing && !ls->leaving) {
+	if (!ls->leaving) {
 		vcs_listener_set_waiting_for(&ls->listener, cause);
-		ls->withdrawing = state == DLM_USER_FAILING;
-		if (ls->withdrawing)
-			queue_delayed_work(system_long_wq, &ls->withdraw_timeout, WITHDRAW_TIMEOUT);
+		if (state == DLM_USER_FAILING)
+			lockspace_evict_local_node_locked(ls);
 	}
 	mutex_unlock(&ls->lock);
 }
@@ -483,8 +463,12 @@ void lockspace_leave(void *data, bool failed)
 
 	mutex_lock(&ls->lock);
 	ls->leaving = true;
+	if (failed)
+		lockspace_evict_local_node_locked(ls);
 	mutex_unlock(&ls->lock);
-	cancel_delayed_work_sync(&ls->withdraw_timeout);
+	/* The eviction is asynchronous. Leaving the group first would release the locks. */
+	if (failed)
+		wait_for_completion(&ls->ended);
 	plocks_shutdown(&ls->plocks);
 
 	/*
@@ -505,8 +489,6 @@ void lockspace_leave(void *data, bool failed)
 	list_del(&ls->node);
 	mutex_unlock(&lockspaces_lock);
 
-	if (failed)
-		vcs_listener_withdraw(&ls->listener);
 	vcs_unregister_listener(&ls->listener);
 }
 
@@ -572,7 +554,7 @@ int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, 
 	ls->local_nodeid = local_nodeid;
 	strscpy(ls->name, name, sizeof(ls->name));
 	plocks_init(&ls->plocks, &ls->listener, local_nodeid);
-	INIT_DELAYED_WORK(&ls->withdraw_timeout, lockspace_withdraw_timeout_work);
+	init_completion(&ls->ended);
 	init_waitqueue_head(&ls->queries_ended);
 	mutex_init(&ls->lock);
 	*data = ls;

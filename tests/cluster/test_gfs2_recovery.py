@@ -280,13 +280,12 @@ def test_survivors_recover_a_journal_that_was_added_after_they_mounted(lab):
     # The other nodes must replay the added journal after a withdrawal of node 3, too.
     lab.hosts[3].run(f'rm -r {gfs2.MOUNT_POINT}/of3')
     filesystem.create_file_only_in_journal(3)
-    lab.hosts[3].allow('I/O error')
-    if gfs2.crashes_after_withdrawal(lab.hosts[3]):
-        lab.hosts[3].expect_exit(ignore_after='File system withdrawn')
+    gfs2.expect_withdrawal(lab.hosts[3])
     lab.disk.block(3)
     since = lab.cursor()
     lab.hosts[3].start(f'echo more >{gfs2.MOUNT_POINT}/of3/more; sync')
-    cluster[3].wait_kernel('about to withdraw', since, timeout=30)
+    lab.hosts[3].wait_exit()
+    cluster.wait_fenced(3, since)
     filesystem.verify_synced_writes(1)
     filesystem.write_on_all([1, 2])
     filesystem.unmount(1, 2)

@@ -1,85 +1,100 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""GFS2 withdraws on one node, that is, it stops all I/O; the other nodes continue."""
+"""A node on which GFS2 withdraws reboots and is fenced (safety.rst, D2)."""
+
+import struct
 
 import pytest
 
 from stack import gfs2
 from stack.cluster import Cluster
+from stack.gfs2 import MOUNT_POINT, start_withdrawal
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 
+BLOCK = 4096
+# The position of the master directory's block number on the disk, within the superblock.
+MASTER_DIRECTORY_FIELD = 65536 + 56
 
-def start_withdrawal(host, name='gfs'):
-    return host.start(f'echo 1 >/sys/fs/gfs2/lab:{name}/withdraw')
+
+def wait_rebooted_and_fenced(cluster, nodeid, since):
+    host = cluster[nodeid].host
+    host.wait_exit()
+    message = 'GFS2 has withdrawn after an error'
+    # With vcs_dlm, the node reboots before the lab's agent can forward the message.
+    assert (message in host.console_tail(200) if cluster.lab.needs.kernel_dlm else
+            cluster.lab.events.find(message, nodeid, 'dlmd', since))
+    cluster.wait_fenced(nodeid, since)
 
 
-def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
-    if gfs2.crashes_after_withdrawal(lab.hosts[3]):
-        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
+def test_node_is_fenced_and_its_journal_is_replayed(lab):
     cluster = Cluster(lab)
-    cluster.form()
-    gfs2.start_dlmd(cluster)
-    bad, good = (gfs2.Gfs2(cluster, name, device, f'/mnt/{name}', gfs2.NO_STATFS_SYNC)
-                 for name, device in zip(('bad', 'good'), gfs2.split_disk_in_two(lab)))
-
-    def start_writer(filesystem, nodeid):
-        filesystem.start_writer(nodeid, f'{filesystem.name}{nodeid}')
-        filesystem.wait_writes(f'{filesystem.name}{nodeid}')
-
-    for filesystem in bad, good:
-        filesystem.mkfs()
-        filesystem.mount()
-        start_writer(filesystem, 3)
+    filesystem = gfs2.Gfs2(cluster).start()
+    filesystem.start_per_node_writers()
+    filesystem.create_file_only_in_journal(3)
 
     since = lab.cursor()
-    start_withdrawal(lab.hosts[3], 'bad').result(120)
-    cluster[3].wait_kernel('lab:bad.*[Ff]ile system withdrawn', since)
-    bad.start_takeover_writer(1, 'bad3').result()
-    bad.write_on_all([1, 2])
-    bad.verify_synced_writes(2)
-    good.wait_writes('good3')
-    good.write_on_all()
-    listeners = cluster[3].vcsctl('listener list')[1]
-    assert 'dlm:good' in listeners and 'dlm:bad' not in listeners
+    start_withdrawal(lab.hosts[3])
+    wait_rebooted_and_fenced(cluster, 3, since)
 
-    # Now disk errors cause withdrawals on two nodes at once. For the filesystem "bad", this is the
-    # second withdrawal, which GFS2 does not report to the other nodes.
-    for filesystem in bad, good:
-        start_writer(filesystem, 2)
+    filesystem.start_takeover_writer(1, 'own3').result()
+    filesystem.write_on_all([1, 2])
+    filesystem.verify_synced_writes(2)
+    filesystem.finish(1, 2)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize('flags', ['oflag=direct conv=notrunc', 'conv=notrunc,fsync'],
+                         ids=['direct', 'buffered'])
+def test_delayed_write_cannot_overwrite_the_write_of_another_node(lab, flags):
+    """GFS2 withdraws on node 3 while the disk array still has one of its writes."""
+    def write(nodeid, text, flags):
+        return lab.hosts[nodeid].start(f'yes {text} | head -c {BLOCK} >/tmp/block && '
+                                       f'dd if=/tmp/block of={MOUNT_POINT}/f bs={BLOCK} {flags}')
+
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
+    write(3, 'initial', 'conv=fsync && sync').result()
+    offset = lab.disk.read(0, lab.disk.size).index(b'initial\n' * (BLOCK // 8))
+    lab.disk.hold(3, offset, BLOCK)
+    write(3, 'delayed', flags)
+    lab.poll(lambda: lab.disk.held_writes(3), 30, 'the write to reach the disk array')
+
+    start_withdrawal(lab.hosts[3])
+    writer = write(1, 'current', 'conv=notrunc,fsync')
+    lab.wait_until(lambda: not writer.running or lab.hosts[3].state != 'up', 60,
+                   'node 3 to reboot')
+    # The fence completes only when no write of the node is in flight.
+    lab.disk.release(3)
+    writer.result()
+    filesystem.unmount(1, 2)
+    assert lab.disk.read(offset, 7) == b'current'
+
+
+@pytest.mark.slow
+def test_unmount_during_a_withdrawal_releases_no_lock(lab):
+    """Node 3 has lost the disk, and withdraws when it must give up a lock to node 1."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
+    filesystem.create_file_only_in_journal(3)
+    gfs2.expect_withdrawal(lab.hosts[3])
+    lab.hosts[3].start('until grep -q 1 /sys/fs/gfs2/lab:gfs/withdraw; do usleep 500000; done; '
+                       f'sleep 1; umount {MOUNT_POINT}')
+
     since = lab.cursor()
-    lab.disk.hold(1, 0, lab.disk.size // 2)
-    for nodeid in 2, 3:
-        lab.hosts[nodeid].allow('I/O error')
-        lab.disk.block(nodeid)
-    if lab.needs.kernel_dlm:
-        # Node 1 cannot replay the journal yet, so it must not acquire the locks that node 2 held.
-        cluster[1].wait_kernel('bad: remove member 2', since, timeout=60)
-        gfs2.wait_reported(cluster[1], 'listener list', 'dlm:bad .*journals')
-    else:
-        # Node 1 cannot replay the journal yet, so node 2 must stay in the lockspace, even after a
-        # reload of its vcs-dlmd.
-        cluster[2].wait_kernel('bad: leaving the lockspace group', since)
-        reloaded = lab.cursor()
-        gfs2.reload_dlmd(cluster[2])
-        cluster[1].wait_kernel(r'bad: dlm_recover \d+ generation \d+ done', reloaded)
-        assert not cluster[1].find_kernel('bad: remove member 2', since)
+    lab.disk.block(3)
+    writer = lab.hosts[1].start(f'echo new | dd of={MOUNT_POINT}/of1 conv=fsync && sync')
+    wait_rebooted_and_fenced(cluster, 3, since)
+    writer.result()
 
-    lab.disk.release(1)
-    for successor in (bad.start_takeover_writer(1, 'bad2'), good.start_takeover_writer(1, 'good2'),
-                      good.start_takeover_writer(1, 'good3')):
-        successor.result(120)
-    bad.verify_synced_writes(1)
-    good.verify_synced_writes(1)
-    assert not lab.events.find('^off', source='power')
-    assert cluster[1].members() == cluster.nodeids
-    good.unmount(1)
-    bad.unmount(1)
-    cluster.leave()
+    filesystem.unmount(1, 2)
+    filesystem.fsck()
+    filesystem.mount(1)
+    assert lab.hosts[1].run(f'ls {MOUNT_POINT}').split() == ['of1', 'of3']
 
 
 @pytest.mark.slow
 def test_node_reboots_if_its_withdrawal_hangs(lab):
-    """A hung withdrawal never releases the node's locks, so the node must reboot."""
+    """Before Linux 6.18, GFS2 sends no uevent for a withdrawal that hangs."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     host = lab.hosts[3]
@@ -91,18 +106,11 @@ def test_node_reboots_if_its_withdrawal_hangs(lab):
     lab.poll(lambda: host.try_run("grep -q '(gfs2_logd.*) D' /proc/[0-9]*/stat")[0] == 0, 90,
              'gfs2_logd to block')
     since = lab.cursor()
-    host.expect_exit()
     start_withdrawal(host)
     successor = filesystem.start_takeover_writer(1, 'own3')
-    cluster[1].wait_kernel('member-failed, node 3', since, timeout=100)
-    message = 'gfs: GFS2 is hung in a withdrawal'
-    # With vcs_dlm, the node reboots before the lab's agent can forward the message, so read the
-    # console.
-    assert (message in host.console_tail() if lab.needs.kernel_dlm else
-            lab.events.find(message, 3, 'dlmd', since))
-    # Release the delayed writes, because the fence completes only when no write is in flight.
+    lab.wait_until(lambda: host.state != 'up', 60, 'node 3 to reboot')
     lab.disk.release(3)
-    cluster.wait_fenced(3, since)
+    wait_rebooted_and_fenced(cluster, 3, since)
 
     successor.result()
     filesystem.write_on_all([1, 2])
@@ -111,10 +119,12 @@ def test_node_reboots_if_its_withdrawal_hangs(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(hosts=4)
 def test_withdrawal_during_another_nodes_journal_replay_loses_no_write(lab):
-    cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster).start()
-    filesystem.start_per_node_writers()
+    """Node 4 only keeps the cluster quorate."""
+    cluster = Cluster(lab, votes={4: 2})
+    filesystem = gfs2.Gfs2(cluster).start(1, 2, 3)
+    filesystem.start_per_node_writers(1, 2, 3)
 
     # Make the replay wait for the disk.
     since = lab.cursor()
@@ -125,10 +135,9 @@ def test_withdrawal_during_another_nodes_journal_replay_loses_no_write(lab):
     other = 3 - replayer
     cluster[other].wait_kernel('jid=2: Busy', since)
     lab.disk.release(other)
-    withdrawal = start_withdrawal(lab.hosts[other])
-    cluster[other].wait_kernel('Recovery not attempted due to withdraw', since)
+    start_withdrawal(lab.hosts[other])
+    wait_rebooted_and_fenced(cluster, other, since)
     lab.disk.release(replayer)
-    withdrawal.result()
 
     for nodeid in other, 3:
         filesystem.start_takeover_writer(replayer, f'own{nodeid}').result()
@@ -136,7 +145,6 @@ def test_withdrawal_during_another_nodes_journal_replay_loses_no_write(lab):
     filesystem.verify_synced_writes(replayer)
     filesystem.stop_writers(replayer)
     filesystem.unmount(replayer)
-    cluster.leave(1, 2)
 
 
 @pytest.mark.slow
@@ -150,32 +158,35 @@ def test_withdrawal_during_another_nodes_mount_loses_no_write(lab):
     mount = filesystem.start_mount(3)
     gfs2.wait_reported(cluster[2], 'listener list', gfs2.stall_cause_pattern(cluster[1]))
     since = lab.cursor()
-    withdrawal = start_withdrawal(lab.hosts[2])
-    cluster[2].wait_kernel('about to withdraw', since)
+    start_withdrawal(lab.hosts[2])
+    lab.wait_until(lambda: 'about to withdraw' in lab.hosts[2].console_tail(200), 30,
+                   'the withdrawal to start')
     resume()
+    wait_rebooted_and_fenced(cluster, 2, since)
     mount.result(120)
-    withdrawal.result()
 
     filesystem.start_takeover_writer(3, 'own2').result()
     filesystem.wait_writes('own1')
     filesystem.write_on_all([1, 3])
     filesystem.verify_synced_writes(3)
-    assert not lab.events.find('^off', source='power')
-    filesystem.stop_writers(1)
-    filesystem.unmount(1, 3)
-    cluster.leave()
+    filesystem.finish(1, 3)
 
 
 @pytest.mark.slow
-def test_journal_of_a_withdrawn_node_is_replayed(lab):
-    """Since Linux 6.18, GFS2 replays the journal only if the DLM is told to recover the node."""
-    if gfs2.crashes_after_withdrawal(lab.hosts[2]):
-        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
-    filesystem = gfs2.Gfs2(Cluster(lab), options=gfs2.NO_STATFS_SYNC).start(1, 2)
-    filesystem.create_file_only_in_journal(2)
+@pytest.mark.lab(any_manager=False)
+def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
+    """A reboot would repeat at every boot, if the filesystem is in /etc/fstab."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    filesystem.unmount(1)
+    master, = struct.unpack('>Q', lab.disk.read(MASTER_DIRECTORY_FIELD, 8))
+    lab.hosts[1].run(f'dd if=/dev/zero of={filesystem.device} bs={BLOCK} seek={master} count=1 '
+                     'oflag=direct')
+
     since = lab.cursor()
-    start_withdrawal(lab.hosts[2]).result(120)
-    # Wait for the withdrawal to finish: Linux 7.2 crashes if another node requests a shared lock
-    # before that; see kernel-bugs.rst.
-    filesystem.cluster[2].wait_kernel('[Ff]ile system withdrawn', since)
-    assert filesystem.verify_synced_writes(1) == 1
+    # On Linux 6.1, the mount command then hangs.
+    filesystem.start_mount(1)
+    cluster[1].wait_kernel('invalid metadata block', since)
+    # The daemon checks for a withdrawal every second.
+    lab.sleep(3)
+    assert cluster[1].dlmd.running

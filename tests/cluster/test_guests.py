@@ -649,13 +649,10 @@ def check_storage_failure(lab, hosts, fault):
     for host in lab.hosts.values():
         host.allow('withdraw')
     lab.hosts[3].allow('I/O error|gfs2')
+    hosts.filesystems.expect_failure(3)
     if fault == 'withdrawal':
-        # A withdrawal that coincides with the statfs sync hangs in Linux 6.1.
-        hosts.run(3, f'mount -o remount,statfs_quantum=3600 {SHARED}')
-        hosts.run(3, 'echo 1 >/sys/fs/gfs2/lab:fs1/withdraw')
+        gfs2.start_withdrawal(lab.hosts[3], 'fs1')
     else:
-        # On Linux 6.1, the withdrawal after an I/O error may hang, and the host then reboots.
-        hosts.filesystems.expect_failure(3)
         hosts.filesystems.fail_all_paths(3)
     # A reboot of the host would also cause a failover, so check that the guest stops while the host
     # is still up.
@@ -664,9 +661,6 @@ def check_storage_failure(lab, hosts, fault):
     assert lab.hosts[3].state == 'up', 'guest "web" was listed as running until its host rebooted'
     hosts.wait_count('web', [1, 2], run=2)
     assert hosts.wait_state('web', 'running', '^$')['host'] != 3
-    if fault == 'withdrawal':
-        assert not hosts.run(3, 'virsh -q list').strip()
-        assert 'FAIL  guests    node 3 cannot host guests' in run_vcsctl_check_for_guests(hosts, 3)
     assert ('FAIL  guests    node 3 cannot host guests' in
             lab.hosts[1].try_run('vcsctl check lab')[1] or lab.hosts[3].state != 'up')
     assert hosts.wait_count('web', count=8).run == 2
@@ -677,8 +671,6 @@ def check_storage_failure(lab, hosts, fault):
 @pytest.mark.lab(software=(libvirt.add_libvirt, initramfs.packaged_programs('iscsi', 'dmsetup')))
 @pytest.mark.parametrize('fault', ['withdrawal', 'lost disk'])
 def test_guest_fails_over_when_its_host_loses_storage(lab, fault):
-    if gfs2.crashes_after_withdrawal(lab.hosts[3]):
-        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
     check_storage_failure(lab, Hypervisors(lab, MappedFilesystem), fault)
 
 

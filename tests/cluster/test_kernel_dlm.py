@@ -217,20 +217,6 @@ def test_waiting_unmount_is_reported(lab):
 
 # Recovery
 
-def test_journal_of_a_withdrawn_member_is_recovered(lab):
-    if gfs2.crashes_after_withdrawal(lab.hosts[3]):
-        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
-    filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 3)
-    filesystem.create_file_only_in_journal(3)
-    since = lab.cursor()
-    lab.hosts[3].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
-    # Wait for the replay that vcs_dlm requests. GFS2 requests a replay of its own, but that replay
-    # does not keep the withdrawn node's locks blocked.
-    filesystem.cluster[1].wait_kernel(r'recover generation \d+ jid 1', since)
-    assert filesystem.verify_synced_writes(1) == 1
-    filesystem.unmount(1)
-
-
 def test_journal_is_replayed_only_after_a_power_fence(lab):
     """vcs_dlm does not recover a node that is only storage-fenced (kernel-dlm.rst, K3)."""
     def configure_fencing(extra=''):

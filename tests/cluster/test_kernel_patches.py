@@ -559,29 +559,14 @@ def test_write_during_a_thaw_causes_no_withdrawal(lab):
 
 @with_vcs_dlmd
 @with_kasan
+@pytest.mark.lab(any_manager=False)
 def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
-    filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
-    filesystem.create_file_only_in_journal(2)
-    lab.hosts[2].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
-    assert filesystem.verify_synced_writes(1) == 1
-    filesystem.unmount(1)
-
-
-@with_vcs_dlmd
-@pytest.mark.lab(patched=('gfs2',))
-def test_read_by_another_node_can_start_a_withdrawal(lab):
-    """To demote its lock for the reader, node 2 must write to the disk, and that write fails."""
-    if gfs2.crashes_after_withdrawal(lab.hosts[2]):
-        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
-    filesystem = gfs2.Gfs2(Cluster(lab), options=gfs2.NO_STATFS_SYNC).start(1, 2)
-    filesystem.create_file_only_in_journal(2)
-    lab.hosts[2].allow('I/O error')
+    cluster = gfs2.Gfs2(Cluster(lab)).start(1, 2).cluster
     since = lab.cursor()
-    lab.disk.block(2)
-    lab.hosts[1].run(f'ls {gfs2.MOUNT_POINT}/of2', 120)
-    filesystem.cluster[2].wait_kernel('[Ff]ile system withdrawn', since)
-    assert filesystem.verify_synced_writes(1) == 1
-    filesystem.unmount(1)
+    # Keep vcs-dlmd from interrupting the withdrawal.
+    cluster[2].dlmd.kill(signal.SIGSTOP)
+    lab.hosts[2].start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
+    cluster[2].wait_kernel('Journal recovery complete', since)
 
 
 def connect_two_initiators(lab, holder_key):

@@ -138,11 +138,6 @@ class Site:
         for nodeid in nodeids:
             self.lab.disk.hold(nodeid)
 
-    def withdraw(self, nodeid):
-        if gfs2.crashes_after_withdrawal(self.lab.hosts[nodeid]):
-            pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
-        self.lab.hosts[nodeid].start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
-
 
 # Nodes and fencing
 
@@ -288,18 +283,17 @@ def disk_hangs_during_recovery(site):
     site.hang_disk(1, 2)
 
 
-@fault('withdraw:3|journals', tier='release', stalls=False)
+@fault('daemon:3|client|heartbeat:3|fence:3|journals', tier='release', seconds=25)
 def disk_lost(site):
-    if gfs2.crashes_after_withdrawal(site.lab.hosts[3]):
-        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
+    gfs2.expect_withdrawal(site.lab.hosts[3])
     site.lab.disk.block(3)
 
 
-@fault('disk:3|withdraw:3|journals')
+@fault('daemon:3|disk:3|client|journals')
 def withdrawal_hangs(site):
     site.hang_disk(3)
     site.check_stall_reports(1)
-    site.withdraw(3)
+    gfs2.start_withdrawal(site.lab.hosts[3])
 
 
 @fault('stop:1|stop|daemon:1', seconds=7)

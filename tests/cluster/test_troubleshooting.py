@@ -201,17 +201,6 @@ def test_documented_command_diagnoses_a_hung_filesystem(lab):
                    'suspected: no heartbeat.*fence-complete')
 
 
-@pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
-def test_documented_command_diagnoses_a_gfs2_withdrawal(lab):
-    third = lab.hosts[3]
-    if gfs2.crashes_after_withdrawal(third):
-        pytest.skip('this kernel crashes after a withdrawal')
-    start_and_mount_gfs2(lab)
-    third.start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
-    lab.wait_for('[Ff]ile system withdrawn', 3, 'kernel', timeout=60)
-    wait_diagnosis(third, 'GFS2 has withdrawn', 'node3 has withdrawn from a GFS2 filesystem')
-
-
 def read_recovery_commands(heading):
     return [[command.replace('alpha', 'lab') for command in block]
             for block in guide('troubleshooting/disaster-recovery.rst', heading) if block]

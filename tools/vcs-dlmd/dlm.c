@@ -193,14 +193,6 @@ find_member(const struct dlm_members *list, uint32_t nodeid)
 	return NULL;
 }
 
-static bool node_has_withdrawn(const struct vcs_change *change, uint32_t nodeid)
-{
-	for (size_t i = 0; i < change->nr_failed; i++)
-		if (change->failed[i].nodeid == nodeid && change->failed[i].withdrawn)
-			return true;
-	return false;
-}
-
 /*
  * Remove @m from configfs, unless its node is a member after @change. In Linux 6.18 and later, the
  * DLM detects a departure only from the rmdir of the member's directory, and forgets the departure
@@ -216,16 +208,7 @@ static bool remove_member_if_departed(const char *ls_name, const struct vcs_chan
 	if (find_member(&new_members, m->nodeid))
 		return true;
 	format_member_path(path, ls_name, m->nodeid);
-	/*
-	 * A withdrawn member's node stays up, so request the journal recovery explicitly.
-	 * configure_members() removes such a node twice (as failed and as an old member), and the
-	 * DLM uses only the last removal, so every removal must carry the request.
-	 */
-	if (create_member(path, m->nodeid) && node_has_withdrawn(change, m->nodeid) &&
-	    !sysfs_write("1", 1, "%s/release_recover", path))
-		log_text(LOG_ERR,
-			 "%s: cannot recover the journal of node %" PRIu32 ": unmount on all nodes",
-			 ls_name, m->nodeid);
+	create_member(path, m->nodeid);
 	return configfs_rmdir(path);
 }
 
@@ -315,13 +298,4 @@ bool dlm_ls_has_members(const char *ls_name)
 
 	format_members_dir_path(path, ls_name);
 	return sysfs_may_exist(path);
-}
-
-bool dlm_has_release_recover(const char *ls_name, uint32_t nodeid)
-{
-	char path[PATH_LEN];
-
-	snprintf(path, sizeof(path),
-		 SPACES "/%s/nodes/%" PRIu32 "/release_recover", ls_name, nodeid);
-	return sysfs_exists(path);
 }

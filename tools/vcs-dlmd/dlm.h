@@ -63,10 +63,4 @@ void dlm_ls_write_event_done(const char *ls_name, int err);
 void dlm_ls_clear_members(const char *ls_name);
 bool dlm_ls_has_members(const char *ls_name);
 
-/*
- * Return true if the DLM (Linux 6.18 and later) can make the other members recover the journal of a
- * node that leaves the lockspace but stays in the cluster. @nodeid must be a member.
- */
-bool dlm_has_release_recover(const char *ls_name, uint32_t nodeid);
-
 #endif

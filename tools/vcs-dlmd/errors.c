@@ -11,7 +11,8 @@
 
 _Noreturn void fatal_error(const char *name, const char *reason)
 {
-	log_text(LOG_ERR, "%s: %s; this node will reboot", name, reason);
+	/* At this priority, journald syncs its files at once, so the log survives the reboot. */
+	log_text(LOG_CRIT, "%s: %s; this node will reboot", name, reason);
 	_exit(1);
 }
 

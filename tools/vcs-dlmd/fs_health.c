@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Detects a hung disk or a GFS2 withdrawal from the kernel's state, without I/O to the shared disk.
+ * Detects a hung disk from the kernel's state, without I/O to the shared disk.
  *
  * Locking: none; all state belongs to the thread that calls fs_health_sample().
  */
@@ -58,12 +58,6 @@ struct sample {
 
 static struct sample previous, current;
 static uint64_t report_disk_until_ms;
-
-static void raise_stall_severity(enum stall stall)
-{
-	if (stall > current.stall)
-		current.stall = stall;
-}
 
 static bool detect_hung_io(struct io_progress *io, uint64_t completed, bool pending,
 			   uint64_t now)
@@ -187,7 +181,7 @@ static void check_disk_for_hung_io(struct disk_state *disk, const char *gfs2)
 	    nvme_has_no_path(disk))
 		report_disk_until_ms = now + HOLD_MS;
 	if (now < report_disk_until_ms)
-		raise_stall_severity(STALL_DISK);
+		current.stall = STALL_DISK;
 }
 
 /*
@@ -230,10 +224,6 @@ static void sample_filesystem(const char *name, void *arg)
 	if (!*text)
 		return;
 	sample_device_stack(text, gfs2);
-
-	/* A withdrawn filesystem holds its locks for as long as its lockspace exists. */
-	if (gfs2_is_withdrawn(current.cluster, name))
-		raise_stall_severity(STALL_WITHDRAW);
 }
 
 /* vcs_reserve probes the disks, so it detects a lost disk even without filesystem I/O. */
@@ -255,6 +245,6 @@ enum stall fs_health_sample(const char *cluster)
 	current.nr_disks = 0;
 	dlm_walk_lockspaces(sample_filesystem, NULL);
 	if (current.nr_disks && reserved_disk_is_lost(cluster))
-		raise_stall_severity(STALL_DISK);
+		current.stall = STALL_DISK;
 	return current.stall;
 }

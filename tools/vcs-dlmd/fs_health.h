@@ -9,7 +9,7 @@
 #include "stall.h"
 
 /*
- * Sample all local filesystems for STALL_WITHDRAW and STALL_DISK, and return the most severe.
+ * Sample the disks of all local filesystems. Returns STALL_DISK if one is hung, else STALL_NONE.
  * Call about once a second, from one thread. This function never blocks.
  */
 enum stall fs_health_sample(const char *cluster);

@@ -58,9 +58,12 @@ static char gfs2_read_flag(const char *cluster, const char *ls_name, const char 
 	return *text;
 }
 
-bool gfs2_is_withdrawn(const char *cluster, const char *ls_name)
+enum gfs2_withdrawal gfs2_get_withdrawal(const char *cluster, const char *ls_name)
 {
-	return gfs2_read_flag(cluster, ls_name, "withdraw") == '1';
+	if (gfs2_read_flag(cluster, ls_name, "withdraw") != '1')
+		return GFS2_NOT_WITHDRAWN;
+	return gfs2_is_ready_to_replay(cluster, ls_name) ? GFS2_WITHDRAWN_IN_USE :
+							   GFS2_WITHDRAWN_IN_MOUNT;
 }
 
 void gfs2_ack_withdraw(const char *cluster, const char *ls_name)
@@ -227,15 +230,4 @@ dev_t gfs2_get_device(const char *cluster, const char *ls_name)
 
 	gfs2_read_attr(text, sizeof(text), cluster, ls_name, "id");
 	return sscanf(text, "%u:%u", &major, &minor) == 2 ? makedev(major, minor) : 0;
-}
-
-bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
-{
-	char dir[PATH_LEN];
-
-	/* Do not replay on a spectator mount, which maps every journal ID to the first journal. */
-	if (!gfs2_is_ready_to_replay(cluster, ls_name) || gfs2_is_spectator(cluster, ls_name))
-		return false;
-	snprintf(dir, sizeof(dir), GFS2 "/lock_module", cluster, ls_name);
-	return sysfs_write_int(jid, dir, "recover") || errno == EBUSY;
 }

@@ -8,7 +8,6 @@
 #include <sys/types.h>
 
 bool gfs2_exists(const char *cluster, const char *ls_name);
-bool gfs2_is_withdrawn(const char *cluster, const char *ls_name);
 bool gfs2_is_spectator(const char *cluster, const char *ls_name);
 /* Return true if any node has requested a freeze, whether or not the freeze is complete. */
 bool gfs2_is_freezing(const char *cluster, const char *ls_name);
@@ -34,7 +33,16 @@ bool gfs2_log_is_locked(const char *dir);
  * that is indexed by a hash of the filesystem's name.
  */
 uint64_t gfs2_get_locked_logs(void);
-/* Acknowledge a withdrawal, so that GFS2 does not wait for a helper to isolate the disk. */
+
+enum gfs2_withdrawal {
+	GFS2_NOT_WITHDRAWN,
+	/* before the mount had checked its journal, and so before any write except a replay */
+	GFS2_WITHDRAWN_IN_MOUNT,
+	GFS2_WITHDRAWN_IN_USE,
+};
+
+enum gfs2_withdrawal gfs2_get_withdrawal(const char *cluster, const char *ls_name);
+/* Acknowledge a withdrawal, so that GFS2 goes on to release its lockspace. */
 void gfs2_ack_withdraw(const char *cluster, const char *ls_name);
 
 enum gfs2_lock_state {
@@ -81,10 +89,5 @@ enum {
 int gfs2_get_jid(const char *cluster, const char *ls_name);
 /* Return true while GFS2 replays journals because another node has withdrawn. */
 bool gfs2_in_remote_withdraw(const char *cluster, const char *ls_name);
-/*
- * Make GFS2 replay another node's journal; a uevent reports the result. Returns false if GFS2
- * cannot replay that journal, or if the mount is incomplete (the sysfs write would block).
- */
-bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid);
 
 #endif

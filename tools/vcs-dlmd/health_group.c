@@ -659,7 +659,7 @@ static void publish_stall_cause(void)
 {
 	static const char *const names[] = {
 		[STALL_FROZEN] = "frozen", [STALL_DISK] = "disk", [STALL_DEADLOCK] = "deadlock",
-		[STALL_WITHDRAW] = "withdraw", [STALL_DLM_DEADLOCK] = "dlm-deadlock",
+		[STALL_DLM_DEADLOCK] = "dlm-deadlock",
 		[STALL_REPLAY] = "replay", [STALL_NO_REPLAY] = "no-replay",
 	};
 	uint32_t nodeid = find_link_fault_suspect(), exited = find_node_without_daemon();

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The health group, in which all nodes with a running DLM report what stalls their filesystems:
- * broken TCP links, hung disks, deadlocks, freezes and withdrawals. Cluster heartbeats reveal none
- * of these faults. From the reports, all nodes derive the same stall cause and the same nodes to
- * evict. A new node may start a lockspace only after it has passed a connection test with every
- * member, and every member has reset its own DLM connection to the new node. The group also carries
- * the messages of disk_check.c.
+ * broken TCP links, hung disks, deadlocks and freezes. Cluster heartbeats reveal none of these
+ * faults. From the reports, all nodes derive the same stall cause and the same nodes to evict. A
+ * new node may start a lockspace only after it has passed a connection test with every member, and
+ * every member has reset its own DLM connection to the new node. The group also carries the
+ * messages of disk_check.c.
  */
 #ifndef DLMD_HEALTH_GROUP_H
 #define DLMD_HEALTH_GROUP_H

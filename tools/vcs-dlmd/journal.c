@@ -12,11 +12,8 @@
 
 /* Message types. The numbers below 16 are reserved for plock_sync.c. */
 enum {
-	MSG_REPLAY_REQUEST = 16,
-	MSG_REPLAY_DONE,
-	MSG_WAITING_FOR_ALL,
+	MSG_WAITING_FOR_ALL = 18,
 	MSG_ALL_REPLAYED,
-	MSG_REPLAY_ACCEPTED,
 	MSG_JID_IN_USE = 32,
 	MSG_EXCESS_MEMBERS,
 	MSG_ORPHANS_REPLAYED,
@@ -24,19 +21,16 @@ enum {
 	MSG_JOURNAL_ID = 48,
 };
 
-#define REQUEST_RETRY_MS	1000
-#define REQUEST_LIMIT		10
 #define REPLAY_RETRY_MS		5000
 
 struct journal_msg {
 	uint64_t type;
-	/* a journal ID, or the recovery_seq in MSG_WAITING_FOR_ALL and MSG_ALL_REPLAYED */
-	uint64_t number;
+	uint64_t recovery_seq;
 };
 
-static bool journal_send_msg(struct journal *journal, uint64_t type, uint64_t number)
+static bool journal_send_msg(struct journal *journal, uint64_t type)
 {
-	struct journal_msg msg = { .type = type, .number = number };
+	struct journal_msg msg = { .type = type, .recovery_seq = journal->recovery_seq };
 
 	return !vcs_listener_send(journal->listener, VCS_NO_RECOVERY, &msg, sizeof(msg));
 }
@@ -48,113 +42,32 @@ void journal_start_recovery(struct journal *journal, uint64_t recovery_seq)
 	journal->has_waiters = false;
 	journal->recovered = false;
 	journal->all_replayed = false;
-	journal->requested = false;
-	journal->nr_requests = 0;
-	journal->accepted = false;
-	journal->requesters = 0;
 }
 
-static void journal_send_request(struct journal *journal)
-{
-	journal->requested = journal_send_msg(journal, MSG_REPLAY_REQUEST,
-					      gfs2_get_jid(journal->cluster, journal->ls_name));
-	journal->requested_ms = now_ms();
-	if (journal->requested && ++journal->nr_requests == REQUEST_LIMIT + 1)
-		log_text(LOG_WARNING,
-			 "%s: withdrawal is waiting for another node to replay this node's journal; if a mount hangs on another node, reboot this node",
-			 journal->ls_name);
-}
-
-bool journal_request_and_poll_replay(struct journal *journal, size_t nr_members)
-{
-	uint64_t all = nr_members < VCS_GROUP_MEMBERS_MAX ? (1ull << nr_members) - 1 : UINT64_MAX;
-
-	if (!journal->requested || now_ms() - journal->requested_ms >= REQUEST_RETRY_MS)
-		journal_send_request(journal);
-	return journal->replayed || journal->requesters == all;
-}
-
-bool journal_request_timed_out(const struct journal *journal)
-{
-	return journal->nr_requests >= REQUEST_LIMIT && !journal->accepted && !journal->replayed &&
-	       now_ms() - journal->requested_ms >= REQUEST_RETRY_MS;
-}
-
-void journal_save_replay_results(struct journal *journal, uint64_t replayed, uint64_t skipped)
-{
-	journal->unsent_replayed |= journal->replaying & replayed;
-	journal->replaying &= ~skipped;
-	journal->has_waiters |= replayed && !journal->all_replayed;
-}
-
-void journal_receive(struct journal *journal, size_t member, const void *data, size_t len)
+void journal_receive(struct journal *journal, const void *data, size_t len)
 {
 	const struct journal_msg *msg = data;
-	int local_jid;
 
-	if (len != sizeof(*msg) || msg->type < MSG_REPLAY_REQUEST)
+	if (len != sizeof(*msg) || msg->recovery_seq != journal->recovery_seq ||
+	    (msg->type != MSG_WAITING_FOR_ALL && msg->type != MSG_ALL_REPLAYED))
 		return;
-	if (msg->type == MSG_WAITING_FOR_ALL || msg->type == MSG_ALL_REPLAYED) {
-		if (msg->number != journal->recovery_seq)
-			return;
-		journal->all_replayed |= msg->type == MSG_ALL_REPLAYED;
-		journal->has_waiters = !journal->all_replayed;
-		return;
-	}
-	local_jid = gfs2_get_jid(journal->cluster, journal->ls_name);
-	if (msg->type == MSG_REPLAY_DONE) {
-		journal->replaying &= ~JOURNAL_BIT(msg->number);
-		journal->replayed |= journal->requested && (int)msg->number == local_jid;
-	} else if (msg->type == MSG_REPLAY_ACCEPTED) {
-		journal->accepted |= (int)msg->number == local_jid;
-	} else if (msg->type == MSG_REPLAY_REQUEST) {
-		journal->requesters |= 1ull << member;
-		if ((int)msg->number != local_jid &&
-		    gfs2_start_replay(journal->cluster, journal->ls_name, msg->number)) {
-			journal->replaying |= JOURNAL_BIT(msg->number);
-			journal->unsent_accepted |= JOURNAL_BIT(msg->number);
-		}
-	}
+	journal->all_replayed |= msg->type == MSG_ALL_REPLAYED;
+	journal->has_waiters = !journal->all_replayed;
 }
 
 bool journal_send_pending(struct journal *journal)
 {
-	uint32_t jid;
-
-	if (journal->mount_blocked &&
-	    !journal_send_msg(journal, MSG_WAITING_FOR_ALL, journal->recovery_seq))
+	if (journal->mount_blocked && !journal_send_msg(journal, MSG_WAITING_FOR_ALL))
 		return false;
 	journal->mount_blocked = false;
 	if (journal->has_waiters && journal->recovered &&
-	    !journal_send_msg(journal, MSG_ALL_REPLAYED, journal->recovery_seq))
+	    !journal_send_msg(journal, MSG_ALL_REPLAYED))
 		return false;
 	journal->has_waiters &= !journal->recovered;
-	for (jid = 0; jid < VCS_GROUP_MEMBERS_MAX; jid++) {
-		if (journal->unsent_accepted & JOURNAL_BIT(jid) &&
-		    !journal_send_msg(journal, MSG_REPLAY_ACCEPTED, jid))
-			return false;
-		journal->unsent_accepted &= ~JOURNAL_BIT(jid);
-		if (!(journal->unsent_replayed & JOURNAL_BIT(jid)))
-			continue;
-		if (!journal_send_msg(journal, MSG_REPLAY_DONE, jid))
-			return false;
-		journal->replaying &= ~JOURNAL_BIT(jid);
-		journal->unsent_replayed &= ~JOURNAL_BIT(jid);
-	}
 	return true;
 }
 
-void journal_save_or_restore(struct journal *journal, struct handover *h)
-{
-	SAVE_OR_RESTORE(h, journal->replayed);
-	SAVE_OR_RESTORE(h, journal->replaying);
-	SAVE_OR_RESTORE(h, journal->unsent_replayed);
-}
-
 /* Orphaned journals */
-
-static const char concurrent_replay_text[] =
-	"a node failed while GFS2 was replaying another node's journal";
 
 struct orphans_msg {
 	uint64_t type;
@@ -296,7 +209,7 @@ static void orphans_receive_result(struct orphans *orphans, const struct orphans
 	orphans->any_resumed |= msg->has_resumed;
 }
 
-void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len)
+void orphans_receive(struct orphans *orphans, const void *data, size_t len)
 {
 	const struct orphans_msg *msg = data;
 
@@ -312,12 +225,6 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 	orphans->ready |= msg->ready;
 	if (msg->jid >= 0 && msg->jid < LAYOUT_JOURNALS_MAX)
 		orphans->used |= 1ull << msg->jid;
-	/*
-	 * Exit if the local GFS2 was replaying a node's journal when that node failed. If the
-	 * daemon continued, the DLM would release that node's locks before the replay is complete.
-	 */
-	if (!orphans->nr_unreported && replaying & ~orphans->used)
-		fatal_error(orphans->ls_name, concurrent_replay_text);
 }
 
 static bool orphans_send_msg(const struct orphans *orphans, const struct orphans_msg *msg)
@@ -360,7 +267,8 @@ bool orphans_send_pending(struct orphans *orphans)
 	 * DLM could release a failed node's locks before the replay is complete.
 	 */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
-		fatal_error(orphans->ls_name, concurrent_replay_text);
+		fatal_error(orphans->ls_name,
+			    "a node failed while GFS2 was replaying another node's journal");
 	msg.ready = gfs2_is_ready_to_replay(orphans->cluster, orphans->ls_name);
 	orphans->jid_sent = orphans_send_msg(orphans, &msg);
 	return orphans->jid_sent;

@@ -3,10 +3,6 @@
  * Journal recovery that the DLM and GFS2 do not handle on their own. Only the lockspace's thread
  * calls these functions, except for journal_map_show().
  *
- * A withdrawing filesystem keeps its locks until another node has replayed its journal, because the
- * locks protect data that exists only in the journal. Before Linux 6.18, the DLM forwards only the
- * first replay request that GFS2 makes for a filesystem, so the daemon sends the request itself.
- *
  * One node replays the journals of failed nodes. GFS2 on the other nodes finds the journals busy
  * and retries each second. To avoid that delay, the replaying node sends MSG_ALL_REPLAYED when the
  * replay is complete.
@@ -16,26 +12,10 @@
 
 #include <libvcs.h>
 #include <stdio.h>
-#include "handover.h"
 
-/* The bit for a journal ID in a bitmap. 64 bits suffice, because each member uses one journal. */
-#define JOURNAL_BIT(number)	(1ull << (number) % VCS_GROUP_MEMBERS_MAX)
-
+/* Progress of replaying the journals of all failed nodes in the current recovery. */
 struct journal {
-	const char *cluster;
-	const char *ls_name;
 	struct vcs_listener *listener;
-	bool requested;			/* a replay of our journal was requested in this recovery */
-	unsigned int nr_requests;
-	uint64_t requested_ms;		/* time of the last request */
-	bool accepted;			/* another node has started to replay our journal */
-	bool replayed;			/* another node has replayed our journal */
-	uint64_t requesters;		/* members that requested a replay in this recovery */
-	/* Bitmaps of the journals that other members asked this node to replay. */
-	uint64_t replaying;
-	uint64_t unsent_accepted;	/* MSG_REPLAY_ACCEPTED must still be sent */
-	uint64_t unsent_replayed;	/* MSG_REPLAY_DONE must still be sent */
-	/* Progress of replaying the journals of all failed nodes in the current recovery. */
 	uint64_t recovery_seq;
 	bool mount_blocked;		/* MSG_WAITING_FOR_ALL must still be sent */
 	bool has_waiters;		/* other members are waiting for MSG_ALL_REPLAYED */
@@ -44,26 +24,9 @@ struct journal {
 };
 
 void journal_start_recovery(struct journal *journal, uint64_t recovery_seq);
-/*
- * Ask the other members to replay the local journal, without blocking. Returns true once a member
- * has replayed the journal. Further calls repeat the request periodically, because a node that is
- * still mounting cannot replay the journal. Also returns true if all members are withdrawing; the
- * next node to mount then replays all journals.
- */
-bool journal_request_and_poll_replay(struct journal *journal, size_t nr_members);
-/*
- * Return true if REQUEST_LIMIT replay requests were sent, the last one has timed out, and no other
- * node has accepted a request or replayed the journal.
- */
-bool journal_request_timed_out(const struct journal *journal);
-/* Record the journals that the local GFS2 has replayed, and those that it has skipped. */
-void journal_save_replay_results(struct journal *journal, uint64_t replayed, uint64_t skipped);
-/* Handle a group message. @member is the sender's index in the member list. */
-void journal_receive(struct journal *journal, size_t member, const void *data, size_t len);
+void journal_receive(struct journal *journal, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */
 bool journal_send_pending(struct journal *journal);
-/* Save or restore, in a handover, the fields that are not reset by each recovery. */
-void journal_save_or_restore(struct journal *journal, struct handover *h);
 
 /*
  * Whether the daemon must replay the orphaned journals before it starts the DLM. The value returns
@@ -165,8 +128,7 @@ void orphans_request_peer_replay(struct orphans *orphans);
 bool orphans_results_are_pending(const struct orphans *orphans);
 /* Return true if all members have tried the replay, and the local retry interval has elapsed. */
 bool orphans_should_retry_replay(const struct orphans *orphans);
-/* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */
-void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);
+void orphans_receive(struct orphans *orphans, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */
 bool orphans_send_pending(struct orphans *orphans);
 

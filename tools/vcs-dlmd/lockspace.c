@@ -8,6 +8,7 @@
 #include <sys/eventfd.h>
 #include <syslog.h>
 #include <unistd.h>
+#include "lib/clock.h"
 #include "lib/log.h"
 #include "comms.h"
 #include "errors.h"
@@ -17,6 +18,8 @@
 #include "lockspace.h"
 #include "lockspace_internal.h"
 #include "thread.h"
+
+#define WITHDRAWAL_POLL_MS	1000
 
 pthread_mutex_t lockspaces_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct lockspace *lockspaces;
@@ -170,8 +173,6 @@ static struct lockspace *ls_alloc(void)
 	ls->cluster = cluster;
 	ls->poll_ms = POLL_MIN_MS;
 	ls->disk.ls_name = ls->name;
-	ls->journal.cluster = cluster;
-	ls->journal.ls_name = ls->name;
 	ls->orphans.cluster = cluster;
 	ls->orphans.ls_name = ls->name;
 	plock_sync_init(&ls->plocks, ls->name);
@@ -224,27 +225,32 @@ void lockspace_leave(const char *name)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-void lockspace_ack_withdrawal(const char *name)
+void lockspace_handle_withdrawal(const char *name)
 {
+	enum gfs2_withdrawal withdrawal = gfs2_get_withdrawal(cluster, name);
 	struct lockspace *ls;
 
+	if (withdrawal == GFS2_WITHDRAWN_IN_MOUNT)
+		gfs2_ack_withdraw(cluster, name);
+	if (withdrawal != GFS2_WITHDRAWN_IN_USE)
+		return;
 	pthread_mutex_lock(&lockspaces_lock);
 	ls = ls_find_locked(name);
-	if (ls && ls->withdraw == WITHDRAW_NONE)
-		ls->withdraw = WITHDRAW_STARTED;
+	if (ls) {
+		ls->withdrawn = true;
+		ls_wake(ls);
+	}
 	pthread_mutex_unlock(&lockspaces_lock);
-	log_text(LOG_WARNING, "%s: the filesystem is withdrawing after an error", name);
-	gfs2_ack_withdraw(cluster, name);
 }
 
-void lockspace_post_replay_result(const char *name, uint32_t jid, bool success)
+void lockspace_post_replay_result(const char *name, bool success)
 {
 	struct lockspace *ls;
 
 	pthread_mutex_lock(&lockspaces_lock);
 	ls = ls_find_locked(name);
 	if (ls) {
-		*(success ? &ls->replayed_jids : &ls->skipped_jids) |= JOURNAL_BIT(jid);
+		*(success ? &ls->replay_succeeded : &ls->replay_skipped) = true;
 		ls_wake(ls);
 	}
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -340,17 +346,25 @@ static void join_lockspace_if_new(const char *name, void *arg)
 		lockspace_join(name);
 }
 
-static void ack_missed_withdrawal(const char *name, void *arg)
+static void handle_withdrawal_cb(const char *name, void *arg)
 {
 	(void)arg;
-	if (gfs2_is_withdrawn(cluster, name))
-		lockspace_ack_withdrawal(name);
+	lockspace_handle_withdrawal(name);
+}
+
+void lockspaces_poll_withdrawals(void)
+{
+	static uint64_t poll_at_ms;
+
+	if (now_ms() < poll_at_ms)
+		return;
+	poll_at_ms = now_ms() + WITHDRAWAL_POLL_MS;
+	dlm_walk_lockspaces(handle_withdrawal_cb, NULL);
 }
 
 void lockspaces_rescan(void)
 {
 	dlm_walk_lockspaces(join_lockspace_if_new, NULL);
-	dlm_walk_lockspaces(ack_missed_withdrawal, NULL);
 }
 
 void lockspaces_init(const char *name)
@@ -387,9 +401,8 @@ static void ls_save_or_restore(struct lockspace *ls, struct handover *h)
 
 	SAVE_OR_RESTORE(h, ls->name);
 	SAVE_OR_RESTORE(h, ls->leave_requested);
-	SAVE_OR_RESTORE(h, ls->withdraw);
-	SAVE_OR_RESTORE(h, ls->replayed_jids);
-	SAVE_OR_RESTORE(h, ls->skipped_jids);
+	SAVE_OR_RESTORE(h, ls->replay_succeeded);
+	SAVE_OR_RESTORE(h, ls->replay_skipped);
 	SAVE_OR_RESTORE(h, ls->member_list);
 	SAVE_OR_RESTORE(h, ls->journal_map);
 	SAVE_OR_RESTORE(h, ls->has_joined);
@@ -406,7 +419,6 @@ static void ls_save_or_restore(struct lockspace *ls, struct handover *h)
 	SAVE_OR_RESTORE(h, ls->orphans.seen_excess);
 	SAVE_OR_RESTORE(h, ls->orphans.seen_failure);
 	SAVE_OR_RESTORE(h, ls->orphans.need);
-	journal_save_or_restore(&ls->journal, h);
 	plock_sync_save_or_restore(&ls->plocks, h);
 }
 

@@ -19,16 +19,21 @@ void lockspaces_init(const char *cluster);
 void lockspaces_exit_if_in_use(void);
 /* Resume the lockspaces that the previous daemon handed over. */
 void lockspaces_start_threads(void);
-/* Scan sysfs for new lockspaces and withdrawals, in case their uevents were lost. */
+/* Scan sysfs for new lockspaces, in case their uevents were lost. */
 void lockspaces_rescan(void);
 /* Start joining the group of a new lockspace. Does nothing if the lockspace is already known. */
 void lockspace_join(const char *name);
 /* Start leaving the lockspace's group, as requested by the kernel. */
 void lockspace_leave(const char *name);
-/* Acknowledge a GFS2 withdrawal. GFS2 leaves the lockspace once its I/O has ended. */
-void lockspace_ack_withdrawal(const char *name);
-/* Record the result of an attempt by the local GFS2 to replay journal @jid. */
-void lockspace_post_replay_result(const char *name, uint32_t jid, bool success);
+/* If GFS2 has withdrawn, reboot this node. If GFS2 was still mounting, only fail the mount. */
+void lockspace_handle_withdrawal(const char *name);
+/*
+ * Handle all withdrawals; call at least once a second. The uevent is not enough: before Linux 6.18,
+ * GFS2 sends it at the end of a withdrawal, which can hang.
+ */
+void lockspaces_poll_withdrawals(void);
+/* Record the result of an attempt by the local GFS2 to replay a journal. */
+void lockspace_post_replay_result(const char *name, bool success);
 /* Return true if the DLM needs the address of @incarnation for any lockspace. */
 bool lockspaces_need_node_addr(uint64_t incarnation);
 /*

@@ -58,14 +58,6 @@ enum unblock_state {
 	UNBLOCK_DONE,		/* the daemon has unblocked GFS2, so on_stop() must block it */
 };
 
-/* A withdrawal passes through these states in order, and ends when the lockspace is removed. */
-enum withdraw_state {
-	WITHDRAW_NONE,
-	WITHDRAW_STARTED,	/* GFS2 has reported the withdrawal */
-	/* this node has left as a failed member, and the others have finished their recovery */
-	WITHDRAW_RECOVERED,
-};
-
 struct lockspace {
 	const char *cluster;
 	char name[DLM_NAME_MAX + 1];
@@ -77,9 +69,9 @@ struct lockspace {
 	bool waiting;			/* the thread is sleeping, so a handover is possible */
 	bool in_replay;			/* the thread replays journals; see ls_set_in_replay() */
 	bool leave_requested;
-	enum withdraw_state withdraw;
-	uint64_t replayed_jids;		/* bitmap of journals that GFS2 has replayed */
-	uint64_t skipped_jids;
+	bool withdrawn;			/* the main thread has seen a GFS2 withdrawal */
+	bool replay_succeeded;		/* GFS2 has replayed a journal; cleared by the thread */
+	bool replay_skipped;		/* GFS2 has found a journal busy; cleared likewise */
 	struct member_list member_list;
 	enum stall stall;		/* see ls_update_replay_stall() */
 	struct journal_map journal_map;	/* only .entries needs the lock */
@@ -110,9 +102,8 @@ struct lockspace {
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t started_ms;		/* when the latest recovery started */
-	uint64_t check_at_ms;		/* time of the next ls_resolve_gfs2_hangs() */
+	uint64_t thaw_at_ms;		/* when LS_THAW_PENDING ends */
 	pid_t replay_worker;		/* see replay_is_in_progress() */
-	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
 };
 
 extern pthread_mutex_t lockspaces_lock;
@@ -120,11 +111,6 @@ extern pthread_mutex_t lockspaces_lock;
 static inline bool ls_gfs2_is_unblocked(const struct lockspace *ls)
 {
 	return ls->state == LS_THAW_PENDING || ls->state == LS_RUNNING;
-}
-
-static inline bool ls_recovery_is_finished(const struct lockspace *ls)
-{
-	return ls->state == LS_WAIT_JOURNALS || ls_gfs2_is_unblocked(ls);
 }
 
 /* lockspace_thread.c */
@@ -145,6 +131,6 @@ extern const struct vcs_listener_ops ls_ops;
 void ls_stop(struct lockspace *ls);
 void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason);
 /* Advance the recovery as far as possible. Returns false if a send must be retried later. */
-bool ls_advance_recovery(struct lockspace *ls, bool leaving);
+bool ls_advance_recovery(struct lockspace *ls);
 
 #endif

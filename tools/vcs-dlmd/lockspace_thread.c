@@ -19,6 +19,7 @@
 #include "nodelist_check.h"
 
 #define POLL_MAX_MS	400
+#define POLL_IDLE_MS	5000		/* for ls_update_replay_stall() after a recovery */
 #define POLL_AGE_RATIO	32		/* see ls_recovery_poll_limit_ms() */
 #define SLOW_MOUNT_MS	5000		/* log if admission takes this long */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
@@ -46,21 +47,38 @@ static void ls_wait(struct lockspace *ls, int ms)
 		log_text(LOG_ERR, "%s: cannot read the eventfd: %m", ls->name);
 }
 
+/*
+ * Reboot this node if GFS2 has withdrawn (safety.rst, D2). GFS2 does not wait for its outstanding
+ * writes when it withdraws, so only a fence makes it safe to give its locks to other nodes. Stop
+ * the DLM first, because GFS2 would otherwise release locks until the reboot.
+ */
+static void ls_exit_if_withdrawn(struct lockspace *ls)
+{
+	if (gfs2_get_withdrawal(ls->cluster, ls->name) != GFS2_WITHDRAWN_IN_USE)
+		return;
+	ls_stop(ls);
+	fatal_error(ls->name, "GFS2 has withdrawn after an error (see the kernel log)");
+}
+
 /* Process the uevents that the main thread has received. Returns true if a leave was requested. */
 static bool ls_process_uevents(struct lockspace *ls)
 {
-	bool leaving;
+	bool leaving, withdrawn;
 
 	pthread_mutex_lock(&lockspaces_lock);
 	leaving = ls->leave_requested;
-	if (ls->replayed_jids)
+	withdrawn = ls->withdrawn;
+	if (ls->replay_succeeded)
 		ls->poll_ms = POLL_MIN_MS / 2;
-	if (ls->replayed_jids || ls->skipped_jids)
-		stall_reset_on_uevent(&ls->monitor, ls->replayed_jids);
-	journal_save_replay_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
-	ls->replayed_jids = 0;
-	ls->skipped_jids = 0;
+	if (ls->replay_succeeded || ls->replay_skipped)
+		stall_reset_on_uevent(&ls->monitor, ls->replay_succeeded);
+	ls->journal.has_waiters |= ls->replay_succeeded && !ls->journal.all_replayed;
+	ls->replay_succeeded = false;
+	ls->replay_skipped = false;
 	pthread_mutex_unlock(&lockspaces_lock);
+	/* Check before a leave too, because the uevent of the withdrawal may have been lost. */
+	if (withdrawn || leaving)
+		ls_exit_if_withdrawn(ls);
 	return leaving;
 }
 
@@ -198,37 +216,6 @@ static void ls_leave_group(struct lockspace *ls)
 }
 
 /*
- * Return true if leaving as a failed member would make the peers replay the local journal. The
- * peers always do so if the DLM supports release_recover. Without that support, they do so only if
- * the recovery has finished, a member has sent MSG_EXCESS_MEMBERS, and the local replay requests
- * have timed out.
- */
-static bool ls_can_leave_as_failed_member(const struct lockspace *ls)
-{
-	return dlm_has_release_recover(ls->name, ls->plocks.local) ||
-	       (ls_recovery_is_finished(ls) && ls->orphans.excess_members &&
-		journal_request_timed_out(&ls->journal));
-}
-
-/*
- * Leave as a failed member, and wait until the peers have replayed the local journal. Without the
- * wait, this node could rejoin in the same recovery, and the DLM would regard the journal as in
- * use.
- */
-static void ls_leave_as_failed_member(struct lockspace *ls)
-{
-	int ret;
-
-	while (is_transient_error(ret = vcs_listener_withdraw(ls->listener)))
-		ls_wait(ls, RETRY_MS);
-	while (ls->withdraw != WITHDRAW_RECOVERED && !ls->rejection &&
-	       (!ret || is_transient_error(ret))) {
-		ls_wait(ls, ret ? RETRY_MS : -1);
-		ret = vcs_listener_dispatch(ls->listener);
-	}
-}
-
-/*
  * Give peers time to stop their DLMs before the unmount completes. A status query from a peer
  * aborts the DLM's connection shutdown, and Linux 6.1 then waits for three minutes.
  */
@@ -240,29 +227,12 @@ static void ls_wait_for_peers_to_stop(const struct lockspace *ls)
 
 static void ls_leave(struct lockspace *ls)
 {
-	bool as_failed = ls->withdraw != WITHDRAW_NONE && ls_can_leave_as_failed_member(ls);
-
 	ls_stop(ls);
-	if (as_failed)
-		ls_leave_as_failed_member(ls);
 	health_group_put();
 	/* Clear configfs first, so that after a crash the next daemon sees an unused lockspace. */
 	dlm_ls_clear_members(ls->name);
 	ls_leave_group(ls);
 	ls_wait_for_peers_to_stop(ls);
-}
-
-/*
- * Return true if this node may leave the lockspace now. If the filesystem is withdrawing, other
- * members exist, and this node cannot leave as a failed member, first ask the other members to
- * replay the local journal.
- */
-static bool ls_prepare_to_leave(struct lockspace *ls)
-{
-	if (ls->withdraw == WITHDRAW_NONE || ls->member_list.nr_members == 1)
-		return true;
-	return ls_can_leave_as_failed_member(ls) ||
-	       journal_request_and_poll_replay(&ls->journal, ls->member_list.nr_members);
 }
 
 static int ms_until(uint64_t at_ms)
@@ -289,9 +259,9 @@ static int ls_recovery_poll_limit_ms(const struct lockspace *ls)
  * Return the next poll timeout. Polling backs off exponentially, because many lockspaces may be
  * polling while recovery needs the CPU.
  *
- * @idle: nothing is left to send and no leave is requested.
+ * @all_sent: no message is waiting to be sent.
  */
-static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
+static int ls_poll_timeout_ms(struct lockspace *ls, bool all_sent)
 {
 	bool sampling = stall_freeze_deadlock_is_suspected(&ls->monitor, now_ms());
 	bool urgent = sampling || ls->state == LS_PREPARING || ls->state == LS_RECOVERING ||
@@ -299,12 +269,14 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 	int max_ms = sampling ? RETRY_MS : urgent ? ls_recovery_poll_limit_ms(ls) : POLL_MAX_MS;
 	int ms = ls->poll_ms < max_ms ? ls->poll_ms : max_ms;
 
-	if (!urgent && !idle)
+	if (!urgent && !all_sent)
 		return RETRY_MS;
 	ls->poll_ms = 2 * ms;
 	if (urgent || ls->state == LS_WAIT_JOURNALS)
 		return ms;
-	return ls_gfs2_is_unblocked(ls) ? ms_until(ls->check_at_ms) : -1;
+	if (ls->state == LS_THAW_PENDING)
+		return ms_until(ls->thaw_at_ms);
+	return ls->state == LS_RUNNING ? POLL_IDLE_MS : -1;
 }
 
 /*
@@ -320,22 +292,15 @@ static bool ls_has_vanished(const struct lockspace *ls)
 int ls_run_event_loop(struct lockspace *ls)
 {
 	int ret, refusal = 0;
-	bool leaving;
 
-	while (!ls_has_vanished(ls)) {
-		bool all_sent;
-
-		leaving = ls_process_uevents(ls);
-		if (leaving && ls_prepare_to_leave(ls))
-			break;
+	while (!ls_has_vanished(ls) && !ls_process_uevents(ls)) {
 		ret = vcs_listener_dispatch(ls->listener);
 		if (ret && !is_transient_error(ret))
 			fatal_error(ls->name, vcs_listener_error(ls->listener)->text);
 		refusal = ls->rejection ?: ls_recheck_dlm_fix(ls);
 		if (refusal)
 			break;
-		all_sent = ls_advance_recovery(ls, leaving);
-		ls_wait(ls, ls_poll_timeout_ms(ls, all_sent && !leaving));
+		ls_wait(ls, ls_poll_timeout_ms(ls, ls_advance_recovery(ls)));
 	}
 	ls_leave(ls);
 	return refusal;

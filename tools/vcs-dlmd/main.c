@@ -98,7 +98,7 @@ static void process_uevents(int fd)
 	static const struct uevent_ops ops = {
 		.join = lockspace_join,
 		.leave = lockspace_leave,
-		.withdraw = lockspace_ack_withdrawal,
+		.withdraw = lockspace_handle_withdrawal,
 		.replay_done = lockspace_post_replay_result,
 	};
 	bool lost = false;
@@ -245,6 +245,7 @@ static void main_loop(int signals)
 			query_socket_reply(fds[FD_QUERY].fd);
 		if (handover_requested)
 			try_handover();
+		lockspaces_poll_withdrawals();
 		lockspaces_report_replay_wait();
 		notify_systemd_watchdog(now_ms());
 	}

@@ -19,8 +19,6 @@
  */
 #define ADDR_WAIT_MS	2000
 #define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
-#define CHECK_MS	5000		/* interval between checks for a withdrawal */
-#define WITHDRAW_MS	60000		/* limit for a withdrawal; a normal one can take 15 s */
 
 static void ls_set_state(struct lockspace *ls, enum ls_state state)
 {
@@ -83,9 +81,8 @@ static void on_stop(struct vcs_listener *listener, void *arg)
 
 /*
  * Remove the addresses of failed members from the DLM, which makes GFS2 replay their journals.
- * Returns false if the caller must retry. Skip a withdrawn member, because its node is alive. Also
- * skip a member whose journal ID the DLM has lost, because reporting that member would make GFS2
- * write out of bounds.
+ * Returns false if the caller must retry. Skip a member whose journal ID the DLM has lost, because
+ * reporting that member would make GFS2 write out of bounds.
  */
 static bool ls_remove_failed_node_addrs(const struct lockspace *ls)
 {
@@ -94,8 +91,7 @@ static bool ls_remove_failed_node_addrs(const struct lockspace *ls)
 	bool removed = true;
 
 	for (m = change->failed; m < change->failed + change->nr_failed; m++)
-		removed &= m->withdrawn ||
-			   member_list_jid_is_lost(&ls->member_list, m->incarnation) ||
+		removed &= member_list_jid_is_lost(&ls->member_list, m->incarnation) ||
 			   comms_remove_fenced(m->nodeid, m->incarnation);
 	return removed;
 }
@@ -277,7 +273,6 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 {
 	struct lockspace *ls = arg;
 	struct saved_change *saved = &ls->saved;
-	struct vcs_group_member *m;
 
 	(void)listener;
 	ls->queried_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
@@ -289,16 +284,9 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	copy_member_array(saved->failed, &saved->change.failed, change->nr_failed);
 	orphans_start_recovery(&ls->orphans, change);
 	ls->orphans.has_resumed = ls->has_resumed;
-	for (m = saved->failed; m < saved->failed + change->nr_failed; m++) {
-		if (!member_list_jid_is_lost(&ls->member_list, m->incarnation))
-			continue;
-		ls->orphans.need = REPLAY_REQUIRED;
-		/*
-		 * Do not ask the DLM to recover this member's journal (release_recover), because
-		 * the DLM has lost the member's journal ID.
-		 */
-		m->withdrawn = false;
-	}
+	for (size_t i = 0; i < change->nr_failed; i++)
+		if (member_list_jid_is_lost(&ls->member_list, change->failed[i].incarnation))
+			ls->orphans.need = REPLAY_REQUIRED;
 	ls_check_control_lock_loss(ls, change);
 	plock_sync_start_recovery(&ls->plocks, change);
 	journal_start_recovery(&ls->journal, change->id.seq);
@@ -335,7 +323,6 @@ static void on_finish(struct vcs_listener *listener, void *arg)
 	(void)listener;
 	ls_set_status_query_deadline(ls);
 	plock_sync_finish_recovery(&ls->plocks);
-	ls->journal.nr_requests = 0;	/* requests sent during the recovery were dropped */
 	ls->poll_ms = RETRY_MS;
 	ls->journal.mount_blocked = ls->unblock != UNBLOCK_NEEDED &&
 				    gfs2_mount_is_blocked(ls->cluster, ls->name);
@@ -351,14 +338,11 @@ static void on_message(struct vcs_listener *listener, uint32_t nodeid, const voi
 		       size_t len, void *arg)
 {
 	struct lockspace *ls = arg;
-	size_t i;
 
 	(void)listener;
 	plock_sync_receive(&ls->plocks, data, len);
-	orphans_receive(&ls->orphans, ls->journal.replaying, data, len);
-	for (i = 0; i < ls->member_list.nr_members; i++)
-		if (ls->member_list.members[i].nodeid == nodeid)
-			journal_receive(&ls->journal, i, data, len);
+	orphans_receive(&ls->orphans, data, len);
+	journal_receive(&ls->journal, data, len);
 	pthread_mutex_lock(&lockspaces_lock);
 	journal_map_receive(&ls->journal_map, nodeid, data, len);
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -388,15 +372,9 @@ static void on_ended(struct vcs_listener *listener, int error, void *arg)
 	if (error == -ECONNABORTED) {
 		/* Nothing to do but log: the core reboots this node to stop GFS2 from writing. */
 		log_text(LOG_ERR, "%s: this node has been evicted", ls->name);
-	} else if (error) {
+	} else {
 		ls_report_rejection(ls, error == -EINVAL, vcs_listener_error(listener)->text);
 		ls->rejection = error;
-	} else {
-		ls_set_status_query_deadline(ls);
-		pthread_mutex_lock(&lockspaces_lock);
-		ls->withdraw = WITHDRAW_RECOVERED;
-		pthread_mutex_unlock(&lockspaces_lock);
-		comms_sync_if_needed();
 	}
 }
 
@@ -437,7 +415,7 @@ static void ls_update_journal_wait(struct lockspace *ls)
 		blocked = locks == GFS2_LOCKS_BLOCKED;
 		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
 		ls->has_resumed |= ls->journal.recovered;
-		ls->check_at_ms = now_ms() + THAW_MS;
+		ls->thaw_at_ms = now_ms() + THAW_MS;
 		if (!blocked) {
 			ls->replay_pending = false;
 			ls_set_state(ls, LS_THAW_PENDING);
@@ -516,24 +494,16 @@ static void ls_update_replay_stall(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* Thaw any glock that GFS2 has left frozen, and reboot the node if a withdrawal hangs. */
-static void ls_resolve_gfs2_hangs(struct lockspace *ls)
+/* Thaw any glock that GFS2 has left frozen. */
+static void ls_thaw_glocks_if_due(struct lockspace *ls)
 {
-	if (!ls_gfs2_is_unblocked(ls) || now_ms() < ls->check_at_ms)
+	if (ls->state != LS_THAW_PENDING || now_ms() < ls->thaw_at_ms)
 		return;
-	ls->check_at_ms = now_ms() + CHECK_MS;
-	if (ls->state == LS_THAW_PENDING) {
-		ls_set_state(ls, LS_RUNNING);
-		gfs2_thaw_glocks(ls->cluster, ls->name);
-	} else if (ls->member_list.nr_members > 1 && gfs2_is_withdrawn(ls->cluster, ls->name)) {
-		if (ls->withdrawn_ms >= WITHDRAW_MS)
-			fatal_error(ls->name,
-				    "GFS2 is hung in a withdrawal and still holds its locks");
-		ls->withdrawn_ms += CHECK_MS;
-	}
+	ls_set_state(ls, LS_RUNNING);
+	gfs2_thaw_glocks(ls->cluster, ls->name);
 }
 
-bool ls_advance_recovery(struct lockspace *ls, bool leaving)
+bool ls_advance_recovery(struct lockspace *ls)
 {
 	bool all_sent;
 
@@ -542,8 +512,7 @@ bool ls_advance_recovery(struct lockspace *ls, bool leaving)
 	ls_forget_departed_members(ls);
 	ls_update_journal_wait(ls);
 	ls_update_replay_stall(ls);
-	if (!leaving)
-		ls_resolve_gfs2_hangs(ls);
+	ls_thaw_glocks_if_due(ls);
 	all_sent = plock_sync_send_pending(&ls->plocks);
 	all_sent &= journal_send_pending(&ls->journal);
 	all_sent &= orphans_send_pending(&ls->orphans);

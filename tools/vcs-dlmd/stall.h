@@ -26,7 +26,6 @@ enum stall {
 	STALL_REPLAY,		/* a journal replay on this node delays the DLM's recovery */
 	STALL_DLM_DEADLOCK,	/* this node is the master of a deadlocked lock */
 	STALL_FROZEN,		/* fsfreeze was run on this node */
-	STALL_WITHDRAW,		/* the filesystem is withdrawing and still holds locks */
 	STALL_DISK,		/* the disk completes no requests */
 	STALL_DEADLOCK,		/* a journal replay and a freeze wait for each other */
 };

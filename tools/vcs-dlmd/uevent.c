@@ -2,7 +2,6 @@
 /* Reception and parsing of kernel uevents. */
 #include <errno.h>
 #include <linux/netlink.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <syslog.h>
@@ -58,9 +57,7 @@ static void uevent_dispatch_one(const char *text, const char *end, const char *c
 	if (!strcmp(action, "offline"))
 		ops->withdraw(table + len + 1);
 	else if (*result)
-		ops->replay_done(table + len + 1,
-				 strtoul(uevent_get_value(text, end, "JID"), NULL, 10),
-				 !strcmp(result, "Done"));
+		ops->replay_done(table + len + 1, !strcmp(result, "Done"));
 }
 
 bool uevent_dispatch(int fd, const char *cluster, const struct uevent_ops *ops)

@@ -11,7 +11,7 @@ struct uevent_ops {
 	void (*leave)(const char *ls_name);
 	void (*withdraw)(const char *ls_name);
 	/* @success is false if the replay failed or another node is performing it. */
-	void (*replay_done)(const char *ls_name, uint32_t jid, bool success);
+	void (*replay_done)(const char *ls_name, bool success);
 };
 
 /* Return a descriptor to poll, or -1 after logging an error. */

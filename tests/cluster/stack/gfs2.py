@@ -175,12 +175,15 @@ def wait_fault_reported(nodes, fault, deadline):
         raise CheckFailed(f'"vcsctl check" does not fail on {fault}:\n{report}')
 
 
-def crashes_after_withdrawal(host):
-    """Return whether the host's kernel may crash after GFS2 has withdrawn.
+def expect_withdrawal(host):
+    """Allow the host to reboot after a withdrawal. Some kernels crash before that reboot."""
+    host.allow('I/O error')
+    host.expect_exit(ignore_after='about to withdraw')
 
-    On Linux 6.12, GFS2 calls dlm_lock() on a lockspace that the withdrawal has released.
-    """
-    return host.kernel.release.startswith('6.12.')
+
+def start_withdrawal(host, name='gfs'):
+    expect_withdrawal(host)
+    host.start(f'echo 1 >/sys/fs/gfs2/lab:{name}/withdraw')
 
 
 def spins_in_freeze_after_recovery(host):

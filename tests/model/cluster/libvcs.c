@@ -48,7 +48,7 @@ struct vcs_listener {
 	u8 data[VCS_GROUP_MESSAGE_MAX];
 };
 
-uint32_t libvcs_failure_rate, libvcs_nr_lost_requests, libvcs_nr_failing_withdrawals;
+uint32_t libvcs_failure_rate, libvcs_nr_lost_requests;
 struct libvcs_rejection libvcs_rejection;
 
 static const struct vcs_error error = { ENOBUFS, "", "the call has failed" };
@@ -321,15 +321,6 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
 int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
 	return listener_call(listener, vcs_user_set_waiting_for(listener->cookie, what));
-}
-
-int vcs_listener_withdraw(struct vcs_listener *listener)
-{
-	if (libvcs_nr_failing_withdrawals) {
-		libvcs_nr_failing_withdrawals--;
-		return -ENOBUFS;
-	}
-	return listener_call(listener, vcs_user_withdraw(listener->cookie));
 }
 
 int vcs_unregister_listener(struct vcs_listener *listener)

@@ -62,8 +62,6 @@ void *xcalloc(size_t nr, size_t size);
 extern uint32_t libvcs_failure_rate;
 /* Number of upcoming callback fetches that fail before they reach the core. */
 extern uint32_t libvcs_nr_lost_requests;
-/* Number of upcoming vcs_listener_withdraw() calls that fail with -ENOBUFS. */
-extern uint32_t libvcs_nr_failing_withdrawals;
 
 /*
  * If @prefix is set, each new listener whose name begins with @prefix is rejected: the listener's

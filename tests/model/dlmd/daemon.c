@@ -38,7 +38,7 @@ static void handle_daemon_exit(struct process *process)
 	struct node *node = &nodes[process->node->nodeid - 1];
 
 	if (process->status == 1 && !process->may_fail && !node->host->isolated &&
-	    !strstr(process->last_log, "while GFS2 was replaying"))
+	    !strstr(process->last_log, "GFS2 has withdrawn"))
 		model_fail("node %u: vcs-dlmd failed: %s", node->nodeid, process->last_log);
 	node_log(node, "vcs-dlmd exited with status %d", process->status);
 	node->daemon = NULL;

@@ -113,8 +113,6 @@ struct gfs2 {
 	int journal;		/* journal number; -1 until it is known */
 	unsigned int journals;	/* number of journals at mount time */
 	bool checked;		/* the mount has replayed its own journal */
-	bool acknowledged;	/* the daemon has confirmed the withdrawal */
-	bool refuses_replay_requests;
 	bool daemon_cannot_write;
 
 	/* The DLM generation at mount time, at the last start and at the last stop. */
@@ -190,7 +188,6 @@ struct node *gfs2_control_lock_master(const struct gfs2 *fs);
 void gfs2_mount(struct gfs2 *fs, bool on_copy);
 void gfs2_unmount(struct gfs2 *fs);
 void gfs2_withdraw(struct gfs2 *fs);
-void gfs2_replay(struct gfs2 *fs, unsigned int journal);
 /* Gives the first filesystem only two journals. A mount that needs another journal adds it. */
 void gfs2_limit_to_two_journals(void);
 unsigned int gfs2_nr_journals(const struct gfs2 *fs);

@@ -184,7 +184,7 @@ static void replay_thread(void *arg)
 	replay_journal(replay_this.fs, replay_this.journal);
 }
 
-void gfs2_replay(struct gfs2 *fs, unsigned int journal)
+static void gfs2_replay(struct gfs2 *fs, unsigned int journal)
 {
 	struct replay *arg = xcalloc(1, sizeof(*arg));
 
@@ -570,11 +570,6 @@ void gfs2_unmount(struct gfs2 *fs)
 	task_spawn(&fs->node->host->tasks, unmount_thread, fs);
 }
 
-static bool withdrawal_is_acknowledged(const void *arg)
-{
-	return ((const struct gfs2 *)arg)->acknowledged;
-}
-
 static void withdraw_thread(void *arg)
 {
 	struct gfs2 *fs = arg;
@@ -582,7 +577,8 @@ static void withdraw_thread(void *arg)
 	stop_fs_tasks(fs);
 	dlm_lock(gfs2_lockspace(fs), LOCK_JOURNAL + fs->journal, MODE_NONE);
 	send_uevent(fs, "offline", fs->journal, "");
-	task_await(withdrawal_is_acknowledged, fs, FOREVER);
+	/* Since Linux 6.18, GFS2 goes on even if the uevent is not acknowledged. */
+	task_sleep(5 * SECOND);
 	release_lockspace(fs, WITHDRAWN);
 }
 

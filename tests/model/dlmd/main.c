@@ -323,18 +323,12 @@ static void unmount_disk_copies(void)
 
 static void check_liveness(void)
 {
-	struct gfs2 *fs;
 	unsigned int i;
 
 	reloads_over = true;
 	libvcs_failure_rate = 0;
 	replay_failure_rate = 0;
 	ports_unblock_all();
-	for (i = 0; i < NODES * LOCKSPACES; i++) {
-		fs = nth_fs(i);
-		if (fs->node->host->on && fs->state >= WITHDRAWING)
-			cluster_power_off(fs->node->host, "a filesystem has withdrawn");
-	}
 	unmount_disk_copies();
 	wait_for_all_fs(poll_mounted_and_retry, "mounted");
 	expect_io_progress(fs_made_progress);
@@ -452,35 +446,6 @@ static void core_renotifies_after_lost_callback_fetch(uint64_t seed)
 	wait_for_all_fs(is_not_mounting, "mounted or refused");
 	if (fs->state != MOUNTED)
 		model_fail("the mount has failed");
-}
-
-static bool is_not_withdrawing(struct gfs2 *fs)
-{
-	return fs->state != WITHDRAWING;
-}
-
-/*
- * The third node adds a journal that the other nodes cannot replay. When GFS2 withdraws on the
- * third node, its daemon must leave the group as a failed member. The request to leave fails twice,
- * and the daemon must retry the request.
- */
-static void failed_withdraw_request_is_retried(uint64_t seed)
-{
-	struct gfs2 *fs;
-
-	boot_cluster(seed);
-	gfs2_limit_to_two_journals();
-	for (unsigned int i = 0; i < 3; i++) {
-		fs = nth_fs(i * LOCKSPACES);
-		gfs2_mount(fs, false);
-		wait_for_all_fs(is_not_mounting, "mounted or refused");
-		fs->refuses_replay_requests = true;
-	}
-	libvcs_nr_failing_withdrawals = 2;
-	gfs2_withdraw(fs);
-	wait_for_all_fs(is_not_withdrawing, "done with their withdrawals");
-	if (fs->state != WITHDRAWN || libvcs_nr_failing_withdrawals)
-		model_fail("vcs-dlmd did not leave its group as a failed member");
 }
 
 static bool has_dirty_journal(const void *arg)
@@ -641,7 +606,6 @@ static const struct model_case cases[] = {
 	CASE(mount_fails_if_lockspace_uses_vcs_dlm),
 	CASE(mount_fails_if_health_group_is_full),
 	CASE(core_renotifies_after_lost_callback_fetch),
-	CASE(failed_withdraw_request_is_retried),
 	CASE(journal_is_replayed_after_control_lock_master_fails),
 	CASE(gfs2_stays_blocked_until_journal_can_be_replayed),
 	CASE(remount_waits_for_reloading_peer_daemon),

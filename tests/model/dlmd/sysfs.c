@@ -106,19 +106,9 @@ static bool write_gfs2_attr(struct gfs2 *fs, const char *file, const char *text)
 {
 	if (!strcmp(file, "lock_module/block") && *text == '1' && maybe_inject_fatal_error(20))
 		return false;
-	if (!strcmp(file, "lock_module/recover") && fs->refuses_replay_requests) {
-		errno = EINVAL;
-		return false;
-	}
-	if (!strcmp(file, "lock_module/withdraw"))
-		fs->acknowledged = true;
-	else if (!strcmp(file, "lock_module/block"))
-		gfs2_set_blocked(fs, *text != '0');
-	else if (strtoul(text, NULL, 10) < JOURNALS)
-		gfs2_replay(fs, atoi(text));
-	else
-		model_fail("node %u is asked to replay the nonexistent journal %s",
-			   fs->node->nodeid, text);
+	if (strcmp(file, "lock_module/block"))
+		model_fail("node %u writes to GFS2's attribute %s", fs->node->nodeid, file);
+	gfs2_set_blocked(fs, *text != '0');
 	return true;
 }
 
@@ -209,7 +199,7 @@ static bool path_exists(const char *path)
 		return target.fs->state != NOT_MOUNTED;
 	if (target.config)
 		return target.config->exists;
-	return !target.member;	/* release_recover exists only since Linux 6.18 */
+	return true;
 }
 
 /* The lookup of a GFS2 path sometimes fails, as it can when memory is exhausted. */

@@ -109,12 +109,14 @@ static void test_mount_without_a_journal_does_not_wait_for_replay(void **state)
 	assert_false(gfs2_waits_for_replay("alpha", "data"));
 }
 
-static void test_spectator_mount_does_not_replay_journals(void **state)
+static void test_local_and_remote_withdrawals_are_recognized(void **state)
 {
 	fs = (struct gfs2){ .checked = true };
-	assert_true(gfs2_start_replay("alpha", "data", 1));
-	fs.spectator = true;
-	assert_false(gfs2_start_replay("alpha", "data", 1));
+	assert_int_equal(gfs2_get_withdrawal("alpha", "data"), GFS2_NOT_WITHDRAWN);
+	fs.withdrawn = true;
+	assert_int_equal(gfs2_get_withdrawal("alpha", "data"), GFS2_WITHDRAWN_IN_USE);
+	fs.checked = false;
+	assert_int_equal(gfs2_get_withdrawal("alpha", "data"), GFS2_WITHDRAWN_IN_MOUNT);
 	assert_false(gfs2_in_remote_withdraw("alpha", "data"));
 	fs.remote_withdraw = true;
 	assert_true(gfs2_in_remote_withdraw("alpha", "data"));
@@ -123,10 +125,10 @@ static void test_spectator_mount_does_not_replay_journals(void **state)
 static void test_unreadable_sysfs_file_is_logged_with_its_path(void **state)
 {
 	fs = (struct gfs2){ .withdrawn = true };
-	assert_true(gfs2_is_withdrawn("alpha", "data"));
+	assert_true(gfs2_get_withdrawal("alpha", "data"));
 	assert_string_equal(logged, "");
 	fs.unreadable = true;
-	assert_true(gfs2_is_withdrawn("alpha", "data"));
+	assert_true(gfs2_get_withdrawal("alpha", "data"));
 	assert_non_null(strstr(logged, "cannot read /sys/fs/gfs2/alpha:data/withdraw"));
 }
 
@@ -144,22 +146,21 @@ static void test_get_jid_returns_journal_id_or_none_or_unknown(void **state)
 	assert_int_equal(gfs2_get_jid("alpha", "data"), JID_NONE);
 }
 
-/* Node 2 stays, 3 has rejoined, 4 has withdrawn (Linux 6.18), and 5 is no longer a member. */
+/* Node 2 stays, 3 has rejoined, 4 has failed, and 5 is no longer a member. */
 static void test_lockspace_start_updates_configfs_member_directories(void **state)
 {
 	const struct vcs_group_member old[] = {
 			{ .nodeid = 2 }, { .nodeid = 3 }, { .nodeid = 4 }, { .nodeid = 5 }
 		},
 		new[] = { { .nodeid = 2 }, { .nodeid = 3, .joined_seq = 7 } },
-		failed = { .nodeid = 4, .withdrawn = true };
+		failed = { .nodeid = 4 };
 	const struct vcs_change change = {
 		.members = new, .local = new, .nr_members = 2, .failed = &failed, .nr_failed = 1,
 	};
 
 	*actions = '\0';
 	assert_true(dlm_ls_start("data", &(struct dlm_members){ old, 4 }, &change));
-	assert_string_equal(actions,
-			    "+data +4 release_recover=1 -4 +4 release_recover=1 -4 +5 -5 -3 +3 ");
+	assert_string_equal(actions, "+data +4 -4 +4 -4 +5 -5 -3 +3 ");
 }
 
 /* Returns one uevent, with spaces in place of NUL characters, and then no more. */
@@ -177,9 +178,9 @@ ssize_t __wrap_recvfrom(int fd, char *data, size_t len, int flags, struct sockad
 	return len;
 }
 
-static void on_replayed(const char *ls_name, uint32_t journal, bool replayed)
+static void on_replayed(const char *ls_name, bool replayed)
 {
-	assert_true(record("%s %u %d", ls_name, journal, replayed));
+	assert_true(record("%s %d", ls_name, replayed));
 }
 
 static const char *deliver_uevent(const char *text, uint32_t sender)
@@ -196,15 +197,10 @@ static const char *deliver_uevent(const char *text, uint32_t sender)
 
 #define UEVENT "ACTION=change SUBSYSTEM=gfs2 LOCKPROTO=lock_dlm JID=2 LOCKTABLE="
 
-/*
- * A withdrawn node releases its locks when a uevent reports that its journal was replayed. vcs-dlmd
- * must therefore ignore uevents that come from user space or belong to another cluster
- * (safety.rst, S8).
- */
 static void test_only_kernel_uevents_of_own_cluster_report_a_replay(void **state)
 {
-	assert_string_equal(deliver_uevent(UEVENT "alpha:data RECOVERY=Done", 0), "data 2 1");
-	assert_string_equal(deliver_uevent(UEVENT "alpha:data RECOVERY=Failed", 0), "data 2 0");
+	assert_string_equal(deliver_uevent(UEVENT "alpha:data RECOVERY=Done", 0), "data 1");
+	assert_string_equal(deliver_uevent(UEVENT "alpha:data RECOVERY=Failed", 0), "data 0");
 	assert_string_equal(deliver_uevent(UEVENT "gamma:data RECOVERY=Done", 0), "");
 	assert_string_equal(deliver_uevent(UEVENT "alpha:data RECOVERY=Done", 4711), "");
 }
@@ -214,7 +210,7 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_gfs2_lock_state_is_derived_from_sysfs),
 		cmocka_unit_test(test_mount_without_a_journal_does_not_wait_for_replay),
-		cmocka_unit_test(test_spectator_mount_does_not_replay_journals),
+		cmocka_unit_test(test_local_and_remote_withdrawals_are_recognized),
 		cmocka_unit_test(test_unreadable_sysfs_file_is_logged_with_its_path),
 		cmocka_unit_test(test_get_jid_returns_journal_id_or_none_or_unknown),
 		cmocka_unit_test(test_lockspace_start_updates_configfs_member_directories),

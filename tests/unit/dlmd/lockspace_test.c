@@ -14,6 +14,12 @@ static const char *rejected_attr = "";
 static char last_error[256];
 static bool has_gfs2, is_writable;
 static unsigned int done_delay_ms;
+static enum gfs2_withdrawal withdrawal;
+
+enum gfs2_withdrawal __wrap_gfs2_get_withdrawal(const char *name, const char *ls)
+{
+	return withdrawal;
+}
 
 void __wrap_fatal_error(const char *ls, const char *reason)
 {
@@ -211,14 +217,12 @@ static void test_handover_preserves_each_field(void **state)
 		const char *name;
 		size_t offset, size;
 	} fields[] = {
-		FIELD(name), FIELD(leave_requested), FIELD(withdraw),
-		FIELD(replayed_jids), FIELD(skipped_jids), FIELD(member_list),
-		FIELD(unblock), FIELD(wait_reported), FIELD(orphans.seen_failure),
-		FIELD(orphans.need), FIELD(disk.device), FIELD(disk.admitted),
-		FIELD(orphans.journals), FIELD(orphans.seen_excess), FIELD(journal.replayed),
-		FIELD(journal.replaying), FIELD(journal.unsent_replayed), FIELD(plocks.device),
-		FIELD(plocks.kills), FIELD(plocks.next_kill), FIELD(journal_map), FIELD(has_joined),
-		FIELD(replay_pending), FIELD(has_resumed),
+		FIELD(name), FIELD(leave_requested), FIELD(replay_succeeded), FIELD(replay_skipped),
+		FIELD(member_list), FIELD(unblock), FIELD(wait_reported),
+		FIELD(orphans.seen_failure), FIELD(orphans.need), FIELD(disk.device),
+		FIELD(disk.admitted), FIELD(orphans.journals), FIELD(orphans.seen_excess),
+		FIELD(plocks.device), FIELD(plocks.kills), FIELD(plocks.next_kill),
+		FIELD(journal_map), FIELD(has_joined), FIELD(replay_pending), FIELD(has_resumed),
 	}, *field;
 
 	for (field = fields; field < fields + ARRAY_SIZE(fields); field++) {
@@ -278,7 +282,7 @@ static void test_recovery_waits_for_dlm_and_all_messages(void **state)
  */
 static void test_daemon_replays_journal_that_dlm_cannot_identify(void **state)
 {
-	const struct vcs_group_member member = { .incarnation = 9, .withdrawn = true };
+	const struct vcs_group_member member = { .incarnation = 9 };
 	const struct vcs_change change = {
 		.id.seq = 2,
 		.members = &member,
@@ -298,7 +302,6 @@ static void test_daemon_replays_journal_that_dlm_cannot_identify(void **state)
 			on_finish(NULL, ls);
 		on_start(NULL, &change, ls);
 		assert_int_equal(ls->orphans.need == REPLAY_REQUIRED, previous != FINISHED);
-		assert_int_equal(ls->saved.failed[0].withdrawn, previous == FINISHED);
 	}
 }
 
@@ -715,22 +718,29 @@ static void test_group_level_mismatch_error_names_vcs_dlm(void **state)
 	assert_non_null(strstr(last_error, "with the in-kernel DLM consumer (vcs_dlm)"));
 }
 
-/*
- * A withdrawal is complete only if ended() reports no error (safety.rst, S8). Only then have the
- * other nodes replayed the journal.
- */
-static void test_withdrawal_completes_only_if_listener_ends_cleanly(void **state)
+/* The DLM is stopped before the daemon exits, so that GFS2 cannot release any more locks. */
+static void test_withdrawal_stops_the_dlm_and_is_fatal(void **state)
 {
-	struct lockspace ls = { .withdraw = WITHDRAW_STARTED };
+	struct lockspace on_uevent = { .withdrawn = true, .member_list.started = true };
+	struct lockspace on_leave = { .leave_requested = true, .member_list.started = true };
+
+	withdrawal = GFS2_WITHDRAWN_IN_MOUNT;
+	assert_true(ls_process_uevents(&on_leave));
+	withdrawal = GFS2_WITHDRAWN_IN_USE;
+	expect_assert_failure(ls_process_uevents(&on_uevent));
+	expect_assert_failure(ls_process_uevents(&on_leave));
+	withdrawal = GFS2_NOT_WITHDRAWN;
+	assert_false(on_uevent.member_list.started || on_leave.member_list.started);
+}
+
+static void test_rejection_fails_the_mount_but_an_eviction_does_not(void **state)
+{
+	struct lockspace ls = { 0 };
 
 	on_ended(NULL, -ECONNABORTED, &ls);
-	assert_true(ls.withdraw == WITHDRAW_STARTED && !ls.rejection);
-	on_ended(NULL, 0, &ls);
-	assert_true(ls.withdraw == WITHDRAW_RECOVERED && !ls.rejection);
-
-	ls = (struct lockspace){ 0 };
+	assert_int_equal(ls.rejection, 0);
 	on_ended(NULL, -ENOSPC, &ls);
-	assert_true(ls.withdraw == WITHDRAW_NONE && ls.rejection == -ENOSPC);
+	assert_int_equal(ls.rejection, -ENOSPC);
 	assert_string_equal(last_error, ": cannot mount: rejected");
 	on_ended(NULL, -EINVAL, &ls);
 	assert_non_null(strstr(last_error, "with the in-kernel DLM consumer (vcs_dlm)"));
@@ -775,7 +785,8 @@ int main(void)
 		cmocka_unit_test(test_direct_io_check_is_repeated_before_first_dlm_start),
 		cmocka_unit_test(test_mount_is_refused_if_any_precondition_fails),
 		cmocka_unit_test(test_group_level_mismatch_error_names_vcs_dlm),
-		cmocka_unit_test(test_withdrawal_completes_only_if_listener_ends_cleanly),
+		cmocka_unit_test(test_withdrawal_stops_the_dlm_and_is_fatal),
+		cmocka_unit_test(test_rejection_fails_the_mount_but_an_eviction_does_not),
 		cmocka_unit_test(test_sysfs_and_configfs_errors_are_reported),
 	};
 

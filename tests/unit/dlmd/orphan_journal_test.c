@@ -50,21 +50,6 @@ bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name)
 	return is_ready;
 }
 
-bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name)
-{
-	return !gfs2_is_ready_to_replay(cluster, ls_name);
-}
-
-bool gfs2_unblock(const char *cluster, const char *ls_name)
-{
-	return gfs2_is_ready_to_replay(cluster, ls_name);
-}
-
-bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t number)
-{
-	return gfs2_is_ready_to_replay(cluster, ls_name);
-}
-
 bool disk_open(struct disk *disk, dev_t device, bool writes)
 {
 	return !disk_missing;
@@ -99,17 +84,14 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
 	return 0;
 }
 
-/*
- * Delivers a message in which a member reports @number as its journal ID. See orphans_receive() for
- * @replaying.
- */
-static void deliver_jid_report(int number, uint64_t replaying)
+/* Delivers a message in which a member reports @number as its journal ID. */
+static void deliver_jid_report(int number)
 {
 	journal = number;
 	orphans.jid_sent = false;
 	orphans.jids_requested = true;
 	assert_true(orphans_send_pending(&orphans));
-	orphans_receive(&orphans, replaying, sent, sent_len);
+	orphans_receive(&orphans, sent, sent_len);
 }
 
 static int setup(void **state)
@@ -125,11 +107,11 @@ static int setup(void **state)
 static void test_replay_waits_for_journal_ids_of_all_members(void **state)
 {
 	assert_false(orphans_request_and_poll_jids(&orphans));
-	deliver_jid_report(0, 0);
+	deliver_jid_report(0);
 	assert_false(orphans_request_and_poll_jids(&orphans));
 	assert_false(orphans.ready);
 	is_ready = true;
-	deliver_jid_report(3, 0);
+	deliver_jid_report(3);
 	assert_true(orphans_request_and_poll_jids(&orphans));
 	assert_true(orphans.ready);
 	orphans_replay(&orphans);
@@ -142,9 +124,9 @@ static void test_replay_waits_for_journal_ids_of_all_members(void **state)
 static void test_gfs2_can_replay_if_any_member_reports_ready(void **state)
 {
 	is_ready = true;
-	deliver_jid_report(0, 0);
+	deliver_jid_report(0);
 	is_ready = false;
-	deliver_jid_report(JID_NONE, 0);
+	deliver_jid_report(JID_NONE);
 	assert_true(orphans.ready);
 }
 
@@ -154,8 +136,8 @@ static void deliver_pending_message(struct orphans *from, struct orphans *other)
 	sent_len = 0;
 	assert_true(orphans_send_pending(from));
 	assert_true(sent_len);
-	orphans_receive(from, 0, sent, sent_len);
-	orphans_receive(other, 0, sent, sent_len);
+	orphans_receive(from, sent, sent_len);
+	orphans_receive(other, sent, sent_len);
 }
 
 /*
@@ -288,50 +270,7 @@ static void test_unknown_local_journal_id_is_fatal(void **state)
 {
 	if (setjmp(fatal_jump))
 		return;
-	deliver_jid_report(JID_UNKNOWN, 0);
-	fail();
-}
-
-/*
- * The local GFS2 is replaying a journal that no member uses. The local node must reboot: otherwise,
- * the replay could still be writing after the other nodes have resumed their own writes.
- */
-static void test_gfs2_replay_of_an_orphaned_journal_is_fatal(void **state)
-{
-	deliver_jid_report(0, 1 << 2 | 1 << 1);
-	if (setjmp(fatal_jump))
-		return;
-	deliver_jid_report(1, 1 << 2 | 1 << 1);
-	fail();
-}
-
-/* GFS2 may replay the journal of a withdrawn member, which is alive and still holds its locks. */
-static void test_gfs2_may_replay_journal_of_a_withdrawn_member(void **state)
-{
-	deliver_jid_report(0, 1 << 1);
-	deliver_jid_report(1, 1 << 1);
-	assert_true(orphans_request_and_poll_jids(&orphans));
-}
-
-/*
- * The daemon is replaced while GFS2 replays a journal, and then the node that uses that journal
- * dies.
- */
-static void test_handover_preserves_journals_being_replayed(void **state)
-{
-	struct journal before = { .replaying = JOURNAL_BIT(2) }, after = { 0 };
-	struct handover h;
-
-	assert_true(handover_open_save(&h));
-	journal_save_or_restore(&before, &h);
-	fflush(h.file);
-	handover_open_load(&h, fileno(h.file));
-	journal_save_or_restore(&after, &h);
-	assert_true(handover_is_fully_read(&h));
-	deliver_jid_report(0, after.replaying);
-	if (setjmp(fatal_jump))
-		return;
-	deliver_jid_report(1, after.replaying);
+	deliver_jid_report(JID_UNKNOWN);
 	fail();
 }
 
@@ -340,7 +279,7 @@ static void test_remote_withdraw_is_fatal(void **state)
 	withdrawn_elsewhere = true;
 	if (setjmp(fatal_jump))
 		return;
-	deliver_jid_report(0, 0);
+	deliver_jid_report(0);
 	fail();
 }
 
@@ -356,7 +295,7 @@ static bool message_unblocks_receiver(struct journal *from, uint64_t recovery_se
 	assert_true(journal_send_pending(from));
 	assert_true(sent_len);
 	journal_start_recovery(&to, recovery_seq);
-	journal_receive(&to, 0, sent, sent_len);
+	journal_receive(&to, sent, sent_len);
 	return to.all_replayed;
 }
 
@@ -377,39 +316,6 @@ static void test_only_report_from_current_recovery_unblocks_gfs2(void **state)
 	assert_int_equal(sent_len, 0);
 }
 
-/*
- * Simulates a withdrawn node that has requested the replay of its journal (ID 1) many times.
- * Returns true if the request times out.
- */
-static bool replay_request_times_out(void)
-{
-	struct journal withdrawn = { 0 }, other = { 0 };
-
-	journal = 1;
-	assert_false(journal_request_and_poll_replay(&withdrawn, MEMBERS));
-	journal = 0;
-	journal_receive(&other, 1, sent, sent_len);
-	sent_len = 0;
-	assert_true(journal_send_pending(&other));
-	journal = 1;
-	journal_receive(&withdrawn, 0, sent, sent_len);
-	withdrawn.nr_requests = 100;
-	withdrawn.requested_ms = 0;
-	return journal_request_timed_out(&withdrawn);
-}
-
-/*
- * The replay request must not time out while a peer is able to replay. After a timeout, the
- * withdrawn node would leave the group as a failed member, which would make the replaying peer
- * reboot.
- */
-static void test_replay_request_does_not_expire_while_peer_can_replay(void **state)
-{
-	assert_true(replay_request_times_out());
-	is_ready = true;
-	assert_false(replay_request_times_out());
-}
-
 /* Returns true if a recovery with @nr_members reports more members than journals. */
 static bool reports_excess_members(size_t nr_members)
 {
@@ -418,7 +324,7 @@ static bool reports_excess_members(size_t nr_members)
 	sent_len = 0;
 	orphans_start_recovery(&orphans, &change);
 	assert_true(orphans_send_pending(&orphans));
-	orphans_receive(&orphans, 0, sent, sent_len);
+	orphans_receive(&orphans, sent, sent_len);
 	return orphans.excess_members;
 }
 
@@ -466,41 +372,6 @@ static void test_replay_is_still_required_after_failure(void **state)
 	assert_true(orphans_should_replay(&orphans));
 }
 
-/*
- * The node with journal 1 has withdrawn, and a peer reports the journals in @replayed and @skipped.
- * Returns true if the withdrawn node, which then reads @own_journal as its journal ID, may release
- * its locks.
- */
-static bool replay_report_allows_lock_release(uint64_t replayed, uint64_t skipped, int own_journal)
-{
-	struct journal withdrawn = { 0 }, other = { 0 };
-
-	is_ready = true;
-	journal = 1;
-	assert_false(journal_request_and_poll_replay(&withdrawn, MEMBERS));
-	journal_receive(&withdrawn, 1, sent, sent_len);
-	journal = 0;
-	journal_receive(&other, 1, sent, sent_len);
-	journal_save_replay_results(&other, replayed, skipped);
-	assert_true(journal_send_pending(&other));
-	journal = own_journal;
-	journal_receive(&withdrawn, 0, sent, sent_len);
-	return journal_request_and_poll_replay(&withdrawn, MEMBERS);
-}
-
-static void test_withdrawn_node_keeps_locks_until_journal_is_replayed(void **state)
-{
-	struct journal next_recovery = { .requesters = 3, .all_replayed = true };
-
-	assert_true(replay_report_allows_lock_release(JOURNAL_BIT(1), 0, 1));
-	assert_false(replay_report_allows_lock_release(JOURNAL_BIT(1), 0, 2));
-	assert_false(replay_report_allows_lock_release(JOURNAL_BIT(2), 0, 1));
-	assert_false(replay_report_allows_lock_release(0, JOURNAL_BIT(1), 1));
-	journal_start_recovery(&next_recovery, 2);
-	assert_false(journal_request_and_poll_replay(&next_recovery, MEMBERS) ||
-		     next_recovery.all_replayed);
-}
-
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -513,19 +384,13 @@ int main(void)
 		cmocka_unit_test_setup(test_failed_replay_is_retried, setup),
 		cmocka_unit_test_setup(test_retry_logs_only_a_different_error, setup),
 		cmocka_unit_test_setup(test_unknown_local_journal_id_is_fatal, setup),
-		cmocka_unit_test_setup(test_gfs2_replay_of_an_orphaned_journal_is_fatal, setup),
-		cmocka_unit_test_setup(test_gfs2_may_replay_journal_of_a_withdrawn_member, setup),
-		cmocka_unit_test_setup(test_handover_preserves_journals_being_replayed, setup),
 		cmocka_unit_test_setup(test_remote_withdraw_is_fatal, setup),
 		cmocka_unit_test(test_only_report_from_current_recovery_unblocks_gfs2),
-		cmocka_unit_test_setup(test_replay_request_does_not_expire_while_peer_can_replay,
-				       setup),
 		cmocka_unit_test(test_more_members_than_journals_is_reported_permanently),
 		cmocka_unit_test(test_journal_count_needs_the_disk_but_not_a_known_layout),
 		cmocka_unit_test_prestate(test_replay_is_still_required_after_failure,
 					  &disk_missing),
 		cmocka_unit_test_prestate(test_replay_is_still_required_after_failure, &disk_fails),
-		cmocka_unit_test(test_withdrawn_node_keeps_locks_until_journal_is_replayed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

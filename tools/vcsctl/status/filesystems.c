@@ -121,7 +121,7 @@ static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 	json_array_foreach(filesystems, i, other)
 		if (!strcmp(vcs_json_str(other, "name"), name))
 			fs = other;
-	/* A withdrawn filesystem has left its lockspace, so it is not in @filesystems yet. */
+	/* A filesystem that is not in its lockspace is not in @filesystems yet. */
 	if (!fs) {
 		fs = filesystem_new(name, "gfs2", "inactive", json_array());
 		json_array_append_new(filesystems, fs);

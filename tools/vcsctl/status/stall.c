@@ -56,8 +56,6 @@ static const struct explanation {
 	{ "disk:", "{node} gets no response from the shared disk",
 	  "restore the storage paths of {node}, or run \"vcsctl fence node {arg}\" on another node",
 	  true },
-	{ "withdraw:", "{node} has withdrawn from a GFS2 filesystem after an error",
-	  "see \"dmesg\" on {node}, and reboot that node", true },
 	{ "daemon:",
 	  "vcs-dlmd on {node} is hung or has exited; the node reboots if the daemon does not recover",
 	  "run \"systemctl status 'vcs-dlmd@*'\" on {node}", true },
@@ -134,22 +132,6 @@ bool stall_cause_is_fault(const char *cause)
 	const struct explanation *explanation = find_stall_explanation(cause);
 
 	return explanation && explanation->is_fault;
-}
-
-static bool has_withdrawn_filesystem(const char *cluster)
-{
-	bool withdrawn = false;
-	char pattern[128], flag[4];
-	glob_t files;
-
-	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*/withdraw", cluster);
-	if (glob(pattern, GLOB_NOSORT, NULL, &files))
-		return false;
-	for (size_t i = 0; i < files.gl_pathc; i++)
-		withdrawn |= file_read_line(flag, sizeof(flag), "%s", files.gl_pathv[i]) &&
-			     *flag == '1';
-	globfree(&files);
-	return withdrawn;
 }
 
 /*
@@ -237,8 +219,6 @@ static void set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 		return;
 	if (cluster_has_lockspace(ctl, name) && dlmd_is_hung())
 		keyword = "daemon";
-	else if (has_withdrawn_filesystem(name))
-		keyword = "withdraw";
 	else if (dlm_is_releasing_lockspace(ctl, name))
 		keyword = "unmount";
 	else
