@@ -10,7 +10,7 @@ import pytest
 import support
 
 # The commit of the latest release or, until the first release, of the latest incompatible change.
-COMMIT = '7098a4f699bc6875e9d64e5feabe70c7416f4f4f'
+COMMIT = '2604be49b44200c8aaf419497fc9f131df809fe5'
 
 
 @functools.cache
