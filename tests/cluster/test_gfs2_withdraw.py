@@ -93,8 +93,26 @@ def test_unmount_during_a_withdrawal_releases_no_lock(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(any_manager=False)
+def test_node_reboots_if_gfs2_withdraws_during_an_unmount(lab):
+    """Since Linux 6.19, GFS2 then disappears without a uevent, and leaves its lockspace behind."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
+    filesystem.create_file_only_in_journal(3)
+    lab.hosts[3].run('exec sync')
+    gfs2.expect_withdrawal(lab.hosts[3])
+
+    since = lab.cursor()
+    lab.disk.block(3)
+    filesystem.start_unmount(3)
+    wait_rebooted_and_fenced(cluster, 3, since)
+    assert filesystem.verify_synced_writes(1) == 1
+    filesystem.finish(1, 2)
+
+
+@pytest.mark.slow
 def test_node_reboots_if_its_withdrawal_hangs(lab):
-    """Before Linux 6.18, GFS2 sends no uevent for a withdrawal that hangs."""
+    """Before Linux 6.19, GFS2 sends no uevent for a withdrawal that hangs."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     host = lab.hosts[3]
@@ -176,6 +194,8 @@ def test_withdrawal_during_another_nodes_mount_loses_no_write(lab):
 @pytest.mark.lab(any_manager=False)
 def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
     """A reboot would repeat at every boot, if the filesystem is in /etc/fstab."""
+    if not lab.kernel.release.startswith(('6.1.', '6.12.')):
+        pytest.skip('GFS2 leaves its lockspace behind, so the node must reboot')
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     filesystem.unmount(1)
@@ -187,6 +207,6 @@ def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
     # On Linux 6.1, the mount command then hangs.
     filesystem.start_mount(1)
     cluster[1].wait_kernel('invalid metadata block', since)
-    # The daemon checks for a withdrawal every second.
-    lab.sleep(3)
+    lab.poll(lambda: 'dlm:gfs' not in cluster[1].vcsctl('listener list')[1],
+             what='the node to leave the lockspace')
     assert cluster[1].dlmd.running

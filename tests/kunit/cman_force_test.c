@@ -596,7 +596,7 @@ static void rebooted_node_waits_for_missing_majority_test(struct kunit *test)
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 	const struct cman_wait_status *wait;
 
-	/* A later nodelist must still record the votes from before quorum was forced. */
+	/* Change the nodelist again. It must keep the votes from before quorum was forced. */
 	commit_node_state(w, BIT(4), CMAN_NODE_ACTIVE);
 	reboot_node(w, 4);
 	run_ticks(w, 3 * WAIT_TICKS);

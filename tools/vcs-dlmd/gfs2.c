@@ -197,8 +197,8 @@ enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, con
 	char withdrawn = gfs2_read_flag(cluster, ls_name, "withdraw");
 
 	if (blocked == '1')
-		return withdrawn == '1' && gfs2_unblock(cluster, ls_name) ? GFS2_LOCKS_UNBLOCKED :
-									    GFS2_LOCKS_BLOCKED;
+		return withdrawn == '1' && !gfs2_is_ready_to_replay(cluster, ls_name) &&
+		       gfs2_unblock(cluster, ls_name) ? GFS2_LOCKS_UNBLOCKED : GFS2_LOCKS_BLOCKED;
 	/* A mount that has no journal ID yet will soon block locking, so report it as blocked. */
 	if (gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0)
 		return GFS2_LOCKS_BLOCKED;

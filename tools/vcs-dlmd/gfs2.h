@@ -53,8 +53,8 @@ enum gfs2_lock_state {
 
 /*
  * Return whether GFS2 blocks lock requests, as it does until the journals of failed nodes have been
- * replayed. If the filesystem has withdrawn, also unblock it, because it would otherwise stay
- * blocked forever.
+ * replayed. After GFS2_WITHDRAWN_IN_MOUNT, also unblock GFS2, because the mount would otherwise
+ * stay blocked forever.
  */
 enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, const char *ls_name);
 /*

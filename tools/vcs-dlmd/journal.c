@@ -262,13 +262,6 @@ bool orphans_send_pending(struct orphans *orphans)
 	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
-	/*
-	 * Exit if GFS2 is replaying the journal of a withdrawn node. If the daemon continued, the
-	 * DLM could release a failed node's locks before the replay is complete.
-	 */
-	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
-		fatal_error(orphans->ls_name,
-			    "a node failed while GFS2 was replaying another node's journal");
 	msg.ready = gfs2_is_ready_to_replay(orphans->cluster, orphans->ls_name);
 	orphans->jid_sent = orphans_send_msg(orphans, &msg);
 	return orphans->jid_sent;

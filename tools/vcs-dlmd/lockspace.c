@@ -212,32 +212,60 @@ void lockspace_join(const char *name)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
+/*
+ * Return true if the filesystem is gone, but has not released its lockspace. Since Linux 6.19, this
+ * happens without a uevent if GFS2 withdraws during a mount or unmount. Such a lockspace must not
+ * be stopped, because the DLM would call into the freed filesystem.
+ */
+static bool ls_is_abandoned_locked(const struct lockspace *ls)
+{
+	return ls->member_list.nr_members && ls->plocks.device && !gfs2_exists(cluster, ls->name) &&
+	       dlm_ls_exists(ls->name) && !dlm_ls_is_new(ls->name);
+}
+
+/*
+ * Reboot this node after a withdrawal (safety.rst, D2). GFS2 does not wait for its outstanding
+ * writes when it withdraws, so only a fence makes it safe to give its locks to other nodes.
+ */
+static _Noreturn void ls_exit_after_withdrawal_locked(const struct lockspace *ls, const char *name)
+{
+	/*
+	 * Start the core's client timeout now. The exit alone would not close the socket while
+	 * another thread is waiting for a hung disk.
+	 */
+	if (ls && ls->member_list.nr_members && !ls->leave_requested)
+		close(vcs_listener_fd(ls->listener));
+	fatal_error(name, "GFS2 has withdrawn after an error (see the kernel log)");
+}
+
+void lockspace_check_withdrawal(const char *name)
+{
+	enum gfs2_withdrawal withdrawal = gfs2_get_withdrawal(cluster, name);
+	const struct lockspace *ls;
+
+	if (withdrawal == GFS2_WITHDRAWN_IN_MOUNT)
+		gfs2_ack_withdraw(cluster, name);
+	/* GFS2 would otherwise keep releasing locks until the reboot. */
+	if (withdrawal == GFS2_WITHDRAWN_IN_USE)
+		dlm_ls_stop(name);
+
+	pthread_mutex_lock(&lockspaces_lock);
+	ls = ls_find_locked(name);
+	if (withdrawal == GFS2_WITHDRAWN_IN_USE || (ls && ls_is_abandoned_locked(ls)))
+		ls_exit_after_withdrawal_locked(ls, name);
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
 void lockspace_leave(const char *name)
 {
 	struct lockspace *ls;
 
+	/* The uevent of a withdrawal may have been lost. */
+	lockspace_check_withdrawal(name);
 	pthread_mutex_lock(&lockspaces_lock);
 	ls = ls_find_locked(name);
 	if (ls) {
 		ls->leave_requested = true;
-		ls_wake(ls);
-	}
-	pthread_mutex_unlock(&lockspaces_lock);
-}
-
-void lockspace_handle_withdrawal(const char *name)
-{
-	enum gfs2_withdrawal withdrawal = gfs2_get_withdrawal(cluster, name);
-	struct lockspace *ls;
-
-	if (withdrawal == GFS2_WITHDRAWN_IN_MOUNT)
-		gfs2_ack_withdraw(cluster, name);
-	if (withdrawal != GFS2_WITHDRAWN_IN_USE)
-		return;
-	pthread_mutex_lock(&lockspaces_lock);
-	ls = ls_find_locked(name);
-	if (ls) {
-		ls->withdrawn = true;
 		ls_wake(ls);
 	}
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -346,20 +374,22 @@ static void join_lockspace_if_new(const char *name, void *arg)
 		lockspace_join(name);
 }
 
-static void handle_withdrawal_cb(const char *name, void *arg)
+static void check_withdrawal_cb(const char *name, void *arg)
 {
 	(void)arg;
-	lockspace_handle_withdrawal(name);
+	lockspace_check_withdrawal(name);
 }
 
-void lockspaces_poll_withdrawals(void)
+int lockspaces_poll_withdrawals(void)
 {
 	static uint64_t poll_at_ms;
+	uint64_t now = now_ms();
 
-	if (now_ms() < poll_at_ms)
-		return;
-	poll_at_ms = now_ms() + WITHDRAWAL_POLL_MS;
-	dlm_walk_lockspaces(handle_withdrawal_cb, NULL);
+	if (now >= poll_at_ms) {
+		poll_at_ms = now + WITHDRAWAL_POLL_MS;
+		dlm_walk_lockspaces(check_withdrawal_cb, NULL);
+	}
+	return poll_at_ms - now;
 }
 
 void lockspaces_rescan(void)

@@ -25,13 +25,14 @@ void lockspaces_rescan(void);
 void lockspace_join(const char *name);
 /* Start leaving the lockspace's group, as requested by the kernel. */
 void lockspace_leave(const char *name);
-/* If GFS2 has withdrawn, reboot this node. If GFS2 was still mounting, only fail the mount. */
-void lockspace_handle_withdrawal(const char *name);
+/* If GFS2 has withdrawn, reboot this node, unless the mount had only just begun. */
+void lockspace_check_withdrawal(const char *name);
 /*
- * Handle all withdrawals; call at least once a second. The uevent is not enough: before Linux 6.18,
- * GFS2 sends it at the end of a withdrawal, which can hang.
+ * Call lockspace_check_withdrawal() for all lockspaces if that is due. Returns the time in
+ * milliseconds until the next check, which is at most a second. Uevents are not enough: before
+ * Linux 6.19, GFS2 sends its uevent at the end of a withdrawal, which can hang.
  */
-void lockspaces_poll_withdrawals(void);
+int lockspaces_poll_withdrawals(void);
 /* Record the result of an attempt by the local GFS2 to replay a journal. */
 void lockspace_post_replay_result(const char *name, bool success);
 /* Return true if the DLM needs the address of @incarnation for any lockspace. */

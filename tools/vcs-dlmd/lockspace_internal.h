@@ -69,7 +69,6 @@ struct lockspace {
 	bool waiting;			/* the thread is sleeping, so a handover is possible */
 	bool in_replay;			/* the thread replays journals; see ls_set_in_replay() */
 	bool leave_requested;
-	bool withdrawn;			/* the main thread has seen a GFS2 withdrawal */
 	bool replay_succeeded;		/* GFS2 has replayed a journal; cleared by the thread */
 	bool replay_skipped;		/* GFS2 has found a journal busy; cleared likewise */
 	struct member_list member_list;

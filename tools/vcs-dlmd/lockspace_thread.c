@@ -47,27 +47,13 @@ static void ls_wait(struct lockspace *ls, int ms)
 		log_text(LOG_ERR, "%s: cannot read the eventfd: %m", ls->name);
 }
 
-/*
- * Reboot this node if GFS2 has withdrawn (safety.rst, D2). GFS2 does not wait for its outstanding
- * writes when it withdraws, so only a fence makes it safe to give its locks to other nodes. Stop
- * the DLM first, because GFS2 would otherwise release locks until the reboot.
- */
-static void ls_exit_if_withdrawn(struct lockspace *ls)
-{
-	if (gfs2_get_withdrawal(ls->cluster, ls->name) != GFS2_WITHDRAWN_IN_USE)
-		return;
-	ls_stop(ls);
-	fatal_error(ls->name, "GFS2 has withdrawn after an error (see the kernel log)");
-}
-
 /* Process the uevents that the main thread has received. Returns true if a leave was requested. */
 static bool ls_process_uevents(struct lockspace *ls)
 {
-	bool leaving, withdrawn;
+	bool leaving;
 
 	pthread_mutex_lock(&lockspaces_lock);
 	leaving = ls->leave_requested;
-	withdrawn = ls->withdrawn;
 	if (ls->replay_succeeded)
 		ls->poll_ms = POLL_MIN_MS / 2;
 	if (ls->replay_succeeded || ls->replay_skipped)
@@ -76,9 +62,6 @@ static bool ls_process_uevents(struct lockspace *ls)
 	ls->replay_succeeded = false;
 	ls->replay_skipped = false;
 	pthread_mutex_unlock(&lockspaces_lock);
-	/* Check before a leave too, because the uevent of the withdrawal may have been lost. */
-	if (withdrawn || leaving)
-		ls_exit_if_withdrawn(ls);
 	return leaving;
 }
 

@@ -42,7 +42,6 @@ enum { FD_SIGNALS, FD_CLUSTER, FD_UEVENTS, FD_PLOCKS, FD_QUERY, FD_COUNT };
 
 #define EXIT_POLL_MS	100
 #define PAUSE_RETRY_MS	5	/* interval between attempts to pause for a handover */
-#define WATCHDOG_MS	1000	/* maximum interval between systemd watchdog pings */
 #define UNMOUNT_US	"180000000"	/* how long "systemctl stop" waits for the last unmount */
 
 /* Descriptors that the next daemon inherits in a handover. */
@@ -98,7 +97,7 @@ static void process_uevents(int fd)
 	static const struct uevent_ops ops = {
 		.join = lockspace_join,
 		.leave = lockspace_leave,
-		.withdraw = lockspace_handle_withdrawal,
+		.withdraw = lockspace_check_withdrawal,
 		.replay_done = lockspace_post_replay_result,
 	};
 	bool lost = false;
@@ -207,12 +206,13 @@ static void try_handover(void)
 	comms_resume();
 }
 
-static int poll_timeout_ms(void)
+/* @idle_ms must be short enough for the pings of the systemd watchdog. */
+static int poll_timeout_ms(int idle_ms)
 {
 	if (handover_requested)
 		return PAUSE_RETRY_MS;
 	/* Poll while exiting, because no event signals the removal of the last lockspace. */
-	return exit_requested ? EXIT_POLL_MS : WATCHDOG_MS;
+	return exit_requested ? EXIT_POLL_MS : idle_ms;
 }
 
 static void main_loop(int signals)
@@ -229,7 +229,7 @@ static void main_loop(int signals)
 	sync_node_addresses();
 	while (!exit_requested || dlm_has_lockspaces()) {
 		heartbeat_update(cluster);
-		poll(fds, FD_COUNT, poll_timeout_ms());
+		poll(fds, FD_COUNT, poll_timeout_ms(lockspaces_poll_withdrawals()));
 		if (fds[FD_SIGNALS].revents)
 			process_signals(fds[FD_SIGNALS].fd);
 		if (fds[FD_CLUSTER].revents)
@@ -245,7 +245,6 @@ static void main_loop(int signals)
 			query_socket_reply(fds[FD_QUERY].fd);
 		if (handover_requested)
 			try_handover();
-		lockspaces_poll_withdrawals();
 		lockspaces_report_replay_wait();
 		notify_systemd_watchdog(now_ms());
 	}

@@ -259,12 +259,17 @@ static void copy_member_array(struct vcs_group_member *to, const struct vcs_grou
  * departs. Any member may be the master. GFS2 would then resume locking before the replay is
  * complete. So the daemon replays the journals, and also waits for any replay that the local GFS2
  * has begun.
+ *
+ * Do the same while GFS2 is checking the journals at the request of a withdrawing node. The control
+ * lock does not list such a replay either, so nothing else would make the other nodes wait for it.
  */
 static void ls_check_control_lock_loss(struct lockspace *ls, const struct vcs_change *change)
 {
 	size_t nr_kept = member_list_count_survivors(&ls->member_list, change);
 
-	ls->may_forget_journal = ls->replay_pending && nr_kept < ls->member_list.nr_members;
+	ls->may_forget_journal = nr_kept < ls->member_list.nr_members &&
+				 (ls->replay_pending ||
+				  gfs2_in_remote_withdraw(ls->cluster, ls->name));
 	if (ls->may_forget_journal && ls->orphans.need == REPLAY_NOT_NEEDED)
 		ls->orphans.need = REPLAY_PREFERRED;
 }

@@ -95,12 +95,17 @@ static void test_gfs2_lock_state_is_derived_from_sysfs(void **state)
 			 GFS2_LOCKS_BLOCKED);
 	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true, .withdrawn = true }),
 			 GFS2_LOCKS_UNBLOCKED);
+	assert_int_equal(poll_lock_state((struct gfs2){ .blocked = true, .withdrawn = true }),
+			 GFS2_LOCKS_UNBLOCKED);
+	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true, .blocked = true,
+							.withdrawn = true }), GFS2_LOCKS_BLOCKED);
 	assert_int_equal(poll_lock_state((struct gfs2){ .no_journal = true }), GFS2_LOCKS_BLOCKED);
 	assert_int_equal(poll_lock_state((struct gfs2){ .checked = false }), GFS2_LOCKS_UNBLOCKED);
 }
 
 static void test_mount_without_a_journal_does_not_wait_for_replay(void **state)
 {
+	*actions = '\0';
 	fs = (struct gfs2){ .blocked = true };
 	assert_true(gfs2_waits_for_replay("alpha", "data"));
 	gfs2_thaw_glocks("alpha", "data");

@@ -15,6 +15,19 @@ static char last_error[256];
 static bool has_gfs2, is_writable;
 static unsigned int done_delay_ms;
 static enum gfs2_withdrawal withdrawal;
+static bool in_remote_withdraw;
+static unsigned int nr_dlm_stops;
+
+bool __wrap_dlm_ls_stop(const char *ls)
+{
+	nr_dlm_stops++;
+	return true;
+}
+
+bool __wrap_gfs2_in_remote_withdraw(const char *name, const char *ls)
+{
+	return in_remote_withdraw;
+}
 
 enum gfs2_withdrawal __wrap_gfs2_get_withdrawal(const char *name, const char *ls)
 {
@@ -718,19 +731,33 @@ static void test_group_level_mismatch_error_names_vcs_dlm(void **state)
 	assert_non_null(strstr(last_error, "with the in-kernel DLM consumer (vcs_dlm)"));
 }
 
+/*
+ * Before Linux 6.19, a withdrawing node asks GFS2 on the other nodes to replay its journal. That
+ * replay may still be running when the node is fenced (safety.rst, S8).
+ */
+static void test_recovery_waits_for_a_replay_that_a_withdrawal_has_started(void **state)
+{
+	const struct vcs_group_member old[] = { { .nodeid = 1 }, { .nodeid = 2 } };
+	const struct vcs_change change = { .members = old, .nr_members = 1 };
+	struct lockspace ls = { .member_list = { .members = { old[0], old[1] }, .nr_members = 2 } };
+
+	ls_check_control_lock_loss(&ls, &change);
+	assert_false(ls.may_forget_journal);
+	in_remote_withdraw = true;
+	ls_check_control_lock_loss(&ls, &change);
+	in_remote_withdraw = false;
+	assert_true(ls.may_forget_journal && ls.orphans.need == REPLAY_PREFERRED);
+}
+
 /* The DLM is stopped before the daemon exits, so that GFS2 cannot release any more locks. */
 static void test_withdrawal_stops_the_dlm_and_is_fatal(void **state)
 {
-	struct lockspace on_uevent = { .withdrawn = true, .member_list.started = true };
-	struct lockspace on_leave = { .leave_requested = true, .member_list.started = true };
-
-	withdrawal = GFS2_WITHDRAWN_IN_MOUNT;
-	assert_true(ls_process_uevents(&on_leave));
+	nr_dlm_stops = 0;
 	withdrawal = GFS2_WITHDRAWN_IN_USE;
-	expect_assert_failure(ls_process_uevents(&on_uevent));
-	expect_assert_failure(ls_process_uevents(&on_leave));
+	expect_assert_failure(lockspace_leave("data"));
+	pthread_mutex_unlock(&lockspaces_lock);
 	withdrawal = GFS2_NOT_WITHDRAWN;
-	assert_false(on_uevent.member_list.started || on_leave.member_list.started);
+	assert_int_equal(nr_dlm_stops, 1);
 }
 
 static void test_rejection_fails_the_mount_but_an_eviction_does_not(void **state)
@@ -785,6 +812,7 @@ int main(void)
 		cmocka_unit_test(test_direct_io_check_is_repeated_before_first_dlm_start),
 		cmocka_unit_test(test_mount_is_refused_if_any_precondition_fails),
 		cmocka_unit_test(test_group_level_mismatch_error_names_vcs_dlm),
+		cmocka_unit_test(test_recovery_waits_for_a_replay_that_a_withdrawal_has_started),
 		cmocka_unit_test(test_withdrawal_stops_the_dlm_and_is_fatal),
 		cmocka_unit_test(test_rejection_fails_the_mount_but_an_eviction_does_not),
 		cmocka_unit_test(test_sysfs_and_configfs_errors_are_reported),

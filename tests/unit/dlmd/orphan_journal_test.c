@@ -15,7 +15,7 @@ static struct orphans orphans;
 static uint8_t sent[64] __attribute__((aligned(8)));	/* the last group message */
 static size_t sent_len;
 static int journal;
-static bool withdrawn_elsewhere, is_ready, disk_missing, disk_fails, unknown_layout;
+static bool is_ready, disk_missing, disk_fails, unknown_layout;
 static uint64_t used;
 static unsigned int nr_logged;
 static jmp_buf fatal_jump;
@@ -38,11 +38,6 @@ dev_t gfs2_get_device(const char *cluster, const char *ls_name)
 int gfs2_get_jid(const char *cluster, const char *ls_name)
 {
 	return journal;
-}
-
-bool gfs2_in_remote_withdraw(const char *cluster, const char *ls_name)
-{
-	return withdrawn_elsewhere;
 }
 
 bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name)
@@ -98,7 +93,6 @@ static int setup(void **state)
 {
 	const struct vcs_change change = { .id.seq = 1, .nr_members = MEMBERS };
 
-	withdrawn_elsewhere = false;
 	is_ready = false;
 	orphans_start_recovery(&orphans, &change);
 	return 0;
@@ -274,15 +268,6 @@ static void test_unknown_local_journal_id_is_fatal(void **state)
 	fail();
 }
 
-static void test_remote_withdraw_is_fatal(void **state)
-{
-	withdrawn_elsewhere = true;
-	if (setjmp(fatal_jump))
-		return;
-	deliver_jid_report(0);
-	fail();
-}
-
 /*
  * Sends the pending message of @from. Returns true if a receiver that is in recovery @recovery_seq
  * would then unblock GFS2.
@@ -384,7 +369,6 @@ int main(void)
 		cmocka_unit_test_setup(test_failed_replay_is_retried, setup),
 		cmocka_unit_test_setup(test_retry_logs_only_a_different_error, setup),
 		cmocka_unit_test_setup(test_unknown_local_journal_id_is_fatal, setup),
-		cmocka_unit_test_setup(test_remote_withdraw_is_fatal, setup),
 		cmocka_unit_test(test_only_report_from_current_recovery_unblocks_gfs2),
 		cmocka_unit_test(test_more_members_than_journals_is_reported_permanently),
 		cmocka_unit_test(test_journal_count_needs_the_disk_but_not_a_known_layout),

@@ -88,7 +88,7 @@ struct change {
 	struct conf conf;
 	struct nodelist nodelist;	/* the nodelist as last read from the kernel */
 	uint64_t base_version;		/* config_version before this command */
-	/* config_version that the last submission would produce; 0 if there is none */
+	/* config_version once the submitted change is complete; 0 if no change is pending */
 	uint64_t expected_version;
 	bool force;			/* submit the change even without quorum */
 	bool was_forced;		/* the kernel has accepted a forced change */
