@@ -45,7 +45,7 @@ class Vcs(CmanNode):
 
     def views(self, since):
         return [(event.time, list(map(int, event.match[1].split(','))))
-                for event in self.find_kernel(r'vcs: .* members node ([\d,]+)$', since)]
+                for event in self.find_kernel_messages(r'vcs: .* members node ([\d,]+)$', since)]
 
     def start_lock_daemon(self):
         gfs2.start_dlmd(self.cluster, self.nodeid)

@@ -201,7 +201,7 @@ static int dispatch_ioctl_relock(unsigned int command, union ioctl_arg *arg)
 	}
 }
 
-static long reserve_ioctl(struct file *file, unsigned int command, unsigned long address)
+static long reserve_dev_ioctl(struct file *file, unsigned int command, unsigned long address)
 {
 	void __user *user = (void __user *)address;
 	size_t size = _IOC_SIZE(command);
@@ -221,7 +221,7 @@ static long reserve_ioctl(struct file *file, unsigned int command, unsigned long
 }
 
 /* file->private_data holds the value that reserve_changes had when this file was last polled. */
-static __poll_t reserve_poll(struct file *file, poll_table *table)
+static __poll_t reserve_dev_poll(struct file *file, poll_table *table)
 {
 	bool changed;
 
@@ -233,7 +233,7 @@ static __poll_t reserve_poll(struct file *file, poll_table *table)
 	return changed ? EPOLLPRI : 0;
 }
 
-static int reserve_open(struct inode *inode, struct file *file)
+static int reserve_dev_open(struct inode *inode, struct file *file)
 {
 	file->private_data = NULL;
 	return capable(CAP_SYS_ADMIN) ? nonseekable_open(inode, file) : -EPERM;
@@ -241,9 +241,9 @@ static int reserve_open(struct inode *inode, struct file *file)
 
 static const struct file_operations reserve_fops = {
 	.owner = THIS_MODULE,
-	.open = reserve_open,
-	.poll = reserve_poll,
-	.unlocked_ioctl = reserve_ioctl,
+	.open = reserve_dev_open,
+	.poll = reserve_dev_poll,
+	.unlocked_ioctl = reserve_dev_ioctl,
 	.compat_ioctl = compat_ptr_ioctl,
 };
 

@@ -277,7 +277,7 @@ def test_invalid_packets_are_dropped_and_counted_by_reason(lab):
         lab.poll(lambda key=key, kinds=kinds:
                  read_packet_counters()[key] >= before[key] + kinds * count,
                  what=f'{key} to rise by {kinds * count}')
-    assert len(node.find_kernel('vcs', since)) <= 32, 'the messages are not rate-limited'
+    assert len(node.find_kernel_messages('vcs', since)) <= 32, 'the messages are not rate-limited'
 
     # Heartbeats must still go to the peers, not to the source address of the invalid packets.
     goal = read_packet_counters()['sent'] + 2 * 3 * before['dead_after']
@@ -309,7 +309,7 @@ def test_node_joins_by_module_parameter_alone(lab):
              'dead_threshold=x')):
         since = lab.cursor()
         assert host.try_run(f"exec modprobe vcs_cman join='{invalid}'")[0], invalid
-        cluster[3].wait_kernel(message, since, timeout=10)
+        cluster[3].wait_kernel_message(message, since, timeout=10)
 
     host.put('/lib/firmware/vcs/lab.key', cluster.key, 0o600)
     host.run(f"exec modprobe vcs_cman join='{valid}'")
@@ -399,7 +399,8 @@ def test_suspend_and_hibernation_restore_are_refused_only_while_mounted(lab):
     for command in suspend, restore:
         since = lab.cursor()
         assert host.try_run(command)[0], command
-        cluster[2].wait_kernel('lab is in use; refusing to suspend, hibernate or restore', since)
+        cluster[2].wait_kernel_message('lab is in use; refusing to suspend, hibernate or restore',
+                                       since)
     cluster.wait_commits()
     assert cluster[1].members() == [1, 2]
     assert not cluster[1].find_events('node-failed', mounted)

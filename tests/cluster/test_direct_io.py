@@ -50,7 +50,7 @@ def test_unpatched_node_cannot_mount_while_direct_io_is_in_use(lab):
     assert_mount_is_refused(filesystem, 3, 'spectator')
     since = lab.cursor()
     gfs2.reload_dlmd(cluster[2])
-    cluster[2].wait_kernel(r'gfs: dlm_recover \d+ generation \d+ done', since)
+    cluster[2].wait_kernel_message(r'gfs: dlm_recover \d+ generation \d+ done', since)
     assert_direct_io_status(cluster[3], 'safe; guests use direct I/O, .*', [], claimed=True)
     filesystem.unmount(2)
     filesystem.mount(2)

@@ -186,12 +186,12 @@ def test_node_can_remount_after_its_dlm_shutdown_messages_were_dropped(lab, peer
     since = lab.cursor()
     cluster[3].dlmd.kill(signal.SIGSTOP)
     unmount = filesystem.start_unmount(3)
-    cluster[3].wait_kernel('leaving the lockspace group', since)
+    cluster[3].wait_kernel_message('leaving the lockspace group', since)
     lab.network.block_port(DLM_PORT, (3, 1), (1, 3))
     cluster[3].dlmd.kill(signal.SIGCONT)
     filesystem.write_on_all([1, 2])
     unmount.result(240)
-    cluster[3].wait_kernel(f'the other nodes on TCP port {DLM_PORT}', since, timeout=30)
+    cluster[3].wait_kernel_message(f'the other nodes on TCP port {DLM_PORT}', since, timeout=30)
 
     lab.network.heal()
     if peer == 'reloading':
@@ -222,7 +222,7 @@ def test_dlm_reconnects_after_an_outage_without_routes(lab):
     for nodeid, host in lab.hosts.items():
         host.start(f'for i in $(seq 20); do mkdir {gfs2.MOUNT_POINT}/{nodeid}.$i & done; wait')
     for node in cluster:
-        node.wait_kernel('socket error sending to node', since, timeout=90)
+        node.wait_kernel_message('socket error sending to node', since, timeout=90)
     lab.run_on_all('ip link set eth0 up')
     lab.network.heal()
 

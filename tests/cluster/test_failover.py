@@ -56,7 +56,7 @@ def test_stalled_node_stops_writing_when_it_resumes(lab):
     cluster.wait_members([1, 2])
     lab.wait_for('off 3 replied error', source='power', since=since)
     lab.hosts[3].resume()
-    cluster[3].wait_kernel('minigfs: node 3 was evicted', since)
+    cluster[3].wait_kernel_message('minigfs: node 3 was evicted', since)
     assert cluster[3].minigfs_state('phase') == 'evicted'
     assert not cluster.find_journal_replays(since)
 
@@ -82,7 +82,7 @@ def test_evicted_node_completes_its_pending_write_and_issues_no_more(lab):
     assert message not in lab.hosts[3].run('dmesg')
 
     lab.disk.release(3)
-    cluster[3].wait_kernel(message, since)
+    cluster[3].wait_kernel_message(message, since)
     lab.disk.mark('evicted')
     assert not cluster.find_journal_replays(since)
     lab.power.set_mode('normal')
@@ -169,7 +169,7 @@ def test_accepted_fence_request_survives_a_coordinator_failure(lab):
     since = lab.cursor()
     lab.hosts[1].put('/sys/module/vcs_cman/parameters/fault', 'after-accept')
     lab.hosts[2].run('vcsctl fence node lab 1 --yes')
-    cluster[1].wait_kernel('fault point after-accept', since)
+    cluster[1].wait_kernel_message('fault point after-accept', since)
     lab.hosts[1].kill()
 
     assert cluster.wait_recovered(1, since) == 2
@@ -200,7 +200,7 @@ def test_interrupted_replay_is_finished_by_the_next_node(lab):
     lab.disk.release(1)
     lab.hosts[1].kill()
     assert has_replayed(1)
-    assert not cluster[1].find_kernel('replays the journal', since)
+    assert not cluster[1].find_kernel_messages('replays the journal', since)
 
     assert cluster.wait_recovered(3, since) == cluster.wait_recovered(1, since) == 2
     assert has_replayed(2)
@@ -243,7 +243,7 @@ def test_recovering_node_withdraws_on_a_disk_error_and_is_not_fenced(lab):
     # Tell the checker that no further write of node 1 can reach the disk.
     lab.disk.mark('unmounted 1')
     lab.disk.release(1)
-    cluster[1].wait_kernel('minigfs: node 1: disk error', since)
+    cluster[1].wait_kernel_message('minigfs: node 1: disk error', since)
 
     for nodeid in 3, 1:
         assert cluster.wait_replay(nodeid, since)[1] == 2

@@ -265,7 +265,7 @@ def test_device_distrusted_by_one_host_is_refused_by_all_hosts(lab, observer):
                             'mount --bind /tmp/agent /usr/sbin/fence_lab')
     start_fence_daemon(cluster[observer])
     lab.wait_for(DISTRUSTED, observer, 'fenced', since)
-    cluster[observer].wait_kernel('listener distrust:3:.* registered', since)
+    cluster[observer].wait_kernel_message('listener distrust:3:.* registered', since)
     lab.poll(lambda: not is_in_distrust_group(lab.hosts[observer]), what='the announcement to end')
     assert_fence_is_refused(cluster)
     assert not lab.events.find(f'status {SPARE}', 3 - observer, 'power status', since)

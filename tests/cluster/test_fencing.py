@@ -172,7 +172,7 @@ def test_fence_daemon_uses_its_current_configuration(lab):
     lab.hosts[3].kill()
     assert cluster.wait_recovered(3, since) == 1
     lab.wait_for('agnet.*this node cannot fence', 1, 'fenced', since)
-    cluster[2].wait_kernel('the other agent runs', since)
+    cluster[2].wait_kernel_message('the other agent runs', since)
     cluster.wait_commits(1, 2)
     cluster.finish()
 

@@ -51,7 +51,7 @@ def test_mount_of_a_disk_copy_is_refused(lab):
     copy.mount(3)
     since = lab.cursor()
     gfs2.reload_dlmd(cluster[3])
-    cluster[3].wait_kernel(r'gfs: dlm_recover \d+ generation 2 done', since)
+    cluster[3].wait_kernel_message(r'gfs: dlm_recover \d+ generation 2 done', since)
     assert_mount_is_refused_as_wrong_disk(original, 1, 3)
     copy.unmount(3)
 

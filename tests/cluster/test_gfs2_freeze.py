@@ -279,7 +279,7 @@ def test_second_dlm_recovery_waits_for_a_running_gfs2_replay(lab):
     lab.wait_for(r'replayed \d+ journals', replayer, 'dlmd', since)
     gfs2.wait_fault_reported(filesystem.cluster.select([3 - replayer, replayer]),
                              f'replay:{replayer}', lab.now() + REPORT_SECONDS)
-    assert not filesystem.cluster[replayer].find_kernel(r'dlm_recover \d+$', since)
+    assert not filesystem.cluster[replayer].find_kernel_messages(r'dlm_recover \d+$', since)
 
     for nodeid in 1, 2:
         lab.disk.release(nodeid)
@@ -307,7 +307,7 @@ def test_freeze_during_a_slow_replay_of_another_filesystem_causes_no_eviction(la
     since = lab.cursor()
     fail_node_3(frozen)
     lab.disk.hold(1, statfs, BLOCK_BYTES)
-    cluster[1].wait_kernel('gfs: remove member 3', since)
+    cluster[1].wait_kernel_message('gfs: remove member 3', since)
     lab.hosts[4].kill()
     lab.wait_for(r'gfs: replayed \d+ journals', 1, 'dlmd', since)
     freeze = lab.hosts[1].start(FREEZE)

@@ -36,7 +36,7 @@ def make_dlm_lose_journal_id(filesystem):
     lab.network.block_port(gfs2.DLM_PORT, (3, 1), (3, 2))
     lab.hosts[4].kill()
     for nodeid in 1, 2:
-        cluster[nodeid].wait_kernel('remove member 4', since)
+        cluster[nodeid].wait_kernel_message('remove member 4', since)
     lab.hosts[3].kill()
     cluster.wait_members(sorted(set(lab.nodeids) - {3, 4}))
     lab.network.heal()
@@ -87,7 +87,7 @@ def test_blocked_lockspace_does_not_block_recovery_of_other_lockspaces(lab):
     make_dlm_lose_journal_id(filesystem)
     assert other.verify_synced_writes(2) == 1
     other.write_on_all([1, 2])
-    cluster[2].wait_kernel('node 3: listener dlm:lvm_pool has recovered', since)
+    cluster[2].wait_kernel_message('node 3: listener dlm:lvm_pool has recovered', since)
 
     # Let TCP's retransmission timer back off, so that the connections to node 3 outlast its reboot.
     lab.sleep(9)
@@ -115,7 +115,7 @@ def test_blocked_lockspace_does_not_block_recovery_of_other_lockspaces(lab):
     gfs2.wait_fault_reported([cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.start_writer(1, 'reloaded', 'new', count=3).result()
     assert mount.running
-    cluster[3].wait_kernel('other: the mount is waiting for the other nodes', since)
+    cluster[3].wait_kernel_message('other: the mount is waiting for the other nodes', since)
 
     filesystem.restore_device(1)
     mount.result(30)
@@ -147,7 +147,7 @@ def evict_mounting_node(cluster, mount):
     lab.hosts[3].allow('I/O error')
     lab.hosts[1].run('vcsctl fence node 3 --yes')
     assert mount.wait(30) != 0
-    cluster[3].wait_kernel('cannot mount: this node has been evicted', since)
+    cluster[3].wait_kernel_message('cannot mount: this node has been evicted', since)
 
 
 def test_mount_that_waits_for_a_recovery_fails_after_an_eviction(lab):
@@ -165,7 +165,7 @@ def test_mount_that_waits_for_the_disk_check_fails_after_an_eviction(lab):
     since = lab.cursor()
     lab.disk.hold(1)
     mount = filesystem.start_mount(3)
-    cluster[3].wait_kernel('waiting for another node to verify the disk', since)
+    cluster[3].wait_kernel_message('waiting for another node to verify the disk', since)
     evict_mounting_node(cluster, mount)
 
     # The same vcs-dlmd process must be able to serve the next mount.

@@ -96,7 +96,7 @@ def test_node_failure_during_dlm_recovery_evicts_no_other_node(lab):
         filesystem.create_file_only_in_journal(victim)
         since = lab.cursor()
         trigger()
-        cluster[1].wait_kernel(r'dlm: gfs: dlm_recover \d+$', since, timeout=30)
+        cluster[1].wait_kernel_message(r'dlm: gfs: dlm_recover \d+$', since, timeout=30)
         kill_and_wait_fenced(cluster, victim)
 
     fail_during_recovery(3, lambda: filesystem.start_unmount(6))
@@ -123,7 +123,7 @@ def test_mount_completes_when_another_node_fails(lab):
         since = lab.cursor()
         mount = filesystem.start_mount(3)
         # Node 1 is the master of most locks that the mount needs.
-        cluster[3].wait_kernel('Joined cluster. Now mounting FS', since)
+        cluster[3].wait_kernel_message('Joined cluster. Now mounting FS', since)
         kill_and_wait_fenced(cluster, 1)
         mount.result()
         filesystem.write_on_all([3, *others])
@@ -181,7 +181,7 @@ def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
     filesystem.create_file_only_in_journal(3)
     since = lab.cursor()
     lab.hosts[3].kill()
-    cluster[1].wait_kernel('recover jid 0 result busy', since)
+    cluster[1].wait_kernel_message('recover jid 0 result busy', since)
 
     lab.power.set_mode('failing', target=2)
     lab.hosts[2].kill()
@@ -213,7 +213,7 @@ def test_no_replay_for_a_node_that_never_had_a_journal(lab):
     lab.poll(lambda: f':{gfs2.DLM_PORT:X} ' in lab.hosts[3].read('/proc/net/tcp*'))
     since = lab.cursor()
     filesystem.start_mount(3)
-    cluster[1].wait_kernel('add member 3', since)
+    cluster[1].wait_kernel_message('add member 3', since)
     kill_and_wait_fenced(cluster, 3)
 
     filesystem.write_on_all([1, 2])

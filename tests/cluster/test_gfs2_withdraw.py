@@ -26,6 +26,7 @@ def wait_rebooted_and_fenced(cluster, nodeid, since):
     cluster.wait_fenced(nodeid, since)
 
 
+@pytest.mark.also(slow=['cman-kernel-dlm'])
 def test_node_is_fenced_and_its_journal_is_replayed(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
@@ -94,6 +95,7 @@ def test_unmount_during_a_withdrawal_releases_no_lock(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(any_manager=False)
+@pytest.mark.also(slow=['cman-sid'])
 def test_node_reboots_if_gfs2_withdraws_during_an_unmount(lab):
     """Since Linux 6.19, GFS2 then disappears without a uevent, and leaves its lockspace behind."""
     cluster = Cluster(lab)
@@ -151,7 +153,7 @@ def test_withdrawal_during_another_nodes_journal_replay_loses_no_write(lab):
     lab.hosts[3].kill()
     replayer = lab.wait_for('jid=2: Replaying journal', source='kernel', since=since).nodeid
     other = 3 - replayer
-    cluster[other].wait_kernel('jid=2: Busy', since)
+    cluster[other].wait_kernel_message('jid=2: Busy', since)
     lab.disk.release(other)
     start_withdrawal(lab.hosts[other])
     wait_rebooted_and_fenced(cluster, other, since)
@@ -206,7 +208,7 @@ def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
     since = lab.cursor()
     # On Linux 6.1, the mount command then hangs.
     filesystem.start_mount(1)
-    cluster[1].wait_kernel('invalid metadata block', since)
+    cluster[1].wait_kernel_message('invalid metadata block', since)
     lab.poll(lambda: 'dlm:gfs' not in cluster[1].vcsctl('listener list')[1],
              what='the node to leave the lockspace')
     assert cluster[1].dlmd.running

@@ -105,7 +105,7 @@ def test_client_reads_the_view_and_requests_a_fence(lab):
 
     since = lab.cursor()
     assert request_fence(members[1], 3, view[3]) == 0
-    cluster[2].wait_kernel('fence requested by node 1: on command', since)
+    cluster[2].wait_kernel_message('fence requested by node 1: on command', since)
     cluster.wait_fenced(3, since)
     for nodeid in 1, 2:
         members[nodeid].wait_recovery('members 1,2 .* failed 3', since)
@@ -138,7 +138,7 @@ def test_killed_client_is_replaced_and_stalled_one_is_fenced(lab):
     since = lab.cursor()
     members[3].job.kill(signal.SIGSTOP)
     members[1].command('send hello')
-    cluster[3].wait_kernel('listener g: client stalled', since, 30)
+    cluster[3].wait_kernel_message('listener g: client stalled', since, 30)
     cluster[3].wait_event('state', since, state='evicted')
     cluster.wait_fenced(3, since)
     for nodeid in 1, 2:
@@ -252,7 +252,7 @@ def test_member_that_blocks_a_recovery_is_fenced(lab):
     wait_until_listener_blocked(cluster[1], 'stop:3')
     cluster.wait_fenced(3, since)
     members[1].wait_recovery('members 1 .* left 2 failed 3', since)
-    cluster[1].wait_kernel(
+    cluster[1].wait_kernel_message(
         'fence requested by node 1: the target is blocking the recovery of group g', since)
     members[1].command('leave')
     cluster.wait_commits(1, 2)
@@ -341,7 +341,7 @@ def test_exclusive_service_moves_after_release_or_fence(lab):
     # Killing the program that holds the IP address leaves the address configured, so the address
     # must not move to another node.
     addresses[1].kill()
-    cluster[1].wait_kernel('listener address:.*: client exited', since)
+    cluster[1].wait_kernel_message('listener address:.*: client exited', since)
     lab.sleep(1)
     assert nodes_with_floating_address(lab) == [1]
     addresses[1] = lab.hosts[1].spawn(HOLD_ADDRESS, 'address')
@@ -395,7 +395,7 @@ def test_storage_fence_allows_recovery_but_not_ip_failover(lab):
     cluster.wait_commits(1, 2)
     cluster[3].wait_event('state', since, state='evicted')
     cluster.wait_members([1, 2])
-    cluster[1].wait_kernel('the node must be powered off', since)
+    cluster[1].wait_kernel_message('the node must be powered off', since)
     wait_until_listener_blocked(cluster[1], 'fence:3')
     assert 1 not in nodes_with_floating_address(lab)
 
@@ -413,13 +413,13 @@ def test_storage_fence_allows_recovery_but_not_ip_failover(lab):
 def wait_for_template_consumer_message(cluster, message, since):
     """Wait until samples/template/consumer_template.c logs the message on all nodes."""
     for node in cluster:
-        node.wait_kernel(f'consumer_template: {message}', since)
+        node.wait_kernel_message(f'consumer_template: {message}', since)
 
 
 def wait_for_template_consumer_slots(cluster, since):
     """Wait for a recovery with all nodes. Verify that they agree on slots and node names."""
     def recovered_slots(node):
-        lines = [event.text for event in node.find_kernel('consumer_template: ', since)]
+        lines = [event.text for event in node.find_kernel_messages('consumer_template: ', since)]
         last_start = '\n'.join(lines).rpartition('stopped')[2]
         slots = re.findall(r'node (\d+) \((.*)\) has slot (\d+)', last_start)
         return 'running' in last_start and len(slots) == len(cluster.nodeids) and slots
@@ -443,7 +443,7 @@ def test_kernel_consumer_waits_for_the_join_and_is_notified_of_quorum_changes(la
     cluster = Cluster(lab)
     cluster.prepare()
     lab.run_on_all(f'exec modprobe consumer_template cluster={cluster.name}')
-    cluster[1].wait_kernel('listener template is waiting for this node to join cluster lab')
+    cluster[1].wait_kernel_message('listener template is waiting for this node to join cluster lab')
     for command in 'vcsctl listener list', 'vcsctl listener list lab':
         assert re.search('template .* blocked .* cluster:lab ', cluster[1].host.run(command))
     cluster.join()

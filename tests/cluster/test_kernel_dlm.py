@@ -116,12 +116,12 @@ def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
     assert status and 'rmmod vcs_dlm' in output
     assert lab.hosts[1].try_run('mkdir /sys/kernel/config/dlm/cluster')[0]
     assert lab.hosts[3].try_run(f'insmod {patched.VCS_DLM}')[0]
-    cluster[3].wait_kernel('already has a cluster manager: stop vcs-dlmd')
+    cluster[3].wait_kernel_message('already has a cluster manager: stop vcs-dlmd')
 
     # vcs_dlm refuses connections from unprivileged ports, so that neither a user nor a DLM managed
     # by a daemon can impersonate a member.
     lab.hosts[2].try_run(f'echo | nc {lab.hosts[1].address} {gfs2.DLM_PORT}')
-    cluster[1].wait_kernel('connect from unprivileged port')
+    cluster[1].wait_kernel_message('connect from unprivileged port')
     filesystem.write_on_all([1, 2])
     filesystem.unmount(1, 2)
 
@@ -231,13 +231,13 @@ def test_journal_is_replayed_only_after_a_power_fence(lab):
     lab.power.set_mode('storage', target=3)
     since = lab.cursor()
     lab.hosts[3].kill()
-    cluster[1].wait_kernel('the node must be powered off', since)
+    cluster[1].wait_kernel_message('the node must be powered off', since)
     gfs2.wait_reported(cluster[1], 'listener list', 'dlm:gfs .*fence:3')
-    assert not cluster[1].find_kernel('remove member 3', since)
+    assert not cluster[1].find_kernel_messages('remove member 3', since)
 
     lab.power.set_mode('normal')
     configure_fencing()
-    cluster[1].wait_kernel('jid=1: Journal replayed', since)
+    cluster[1].wait_kernel_message('jid=1: Journal replayed', since)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
 
@@ -257,7 +257,7 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
     lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
     since = lab.cursor()
     mount = filesystem.start_mount(3)
-    cluster[2].wait_kernel('dlm_recover_members 3 nodes', since)
+    cluster[2].wait_kernel_message('dlm_recover_members 3 nodes', since)
     lab.hosts[1].kill()
     mount.result(120)
     assert filesystem.verify_synced_writes(2) == 1
@@ -270,7 +270,7 @@ def test_no_replay_for_a_node_that_fails_before_it_has_a_journal(lab):
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     resume, since = gfs2.stall_recovery(cluster[3]), lab.cursor()
     filesystem.start_mount(3)
-    cluster[1].wait_kernel('add member 3', since)
+    cluster[1].wait_kernel_message('add member 3', since)
     kill_and_wait_fenced(cluster, 3)
     filesystem.write_on_all([1, 2])
     assert not lab.events.find('Looking at journal', source='kernel', since=since)
@@ -293,7 +293,7 @@ def test_spectator_in_the_first_slot_resumes_after_a_failure(lab):
     since = lab.cursor()
     lab.disk.hold(2)
     lab.hosts[3].kill()
-    cluster[1].wait_kernel(r'recover generation \d+ jid 2', since)
+    cluster[1].wait_kernel_message(r'recover generation \d+ jid 2', since)
     lab.disk.release(2)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1, 2)
@@ -307,10 +307,10 @@ def test_mounting_node_replays_a_dirty_journal_before_it_uses_a_lock(lab):
     filesystem.create_file_only_in_journal(1)
     since = lab.cursor()
     mount = filesystem.start_mount(3)
-    cluster[3].wait_kernel('Joined cluster. Now mounting FS', since)
+    cluster[3].wait_kernel_message('Joined cluster. Now mounting FS', since)
     lab.hosts[1].kill()
     mount.result()
-    assert cluster[3].find_kernel('jid=0: Journal replayed', since)
+    assert cluster[3].find_kernel_messages('jid=0: Journal replayed', since)
     assert filesystem.verify_synced_writes(3) == 1
     filesystem.unmount(3)
     filesystem.fsck(3)
@@ -324,9 +324,9 @@ def test_mounting_spectator_lets_a_writer_mount_and_replay(lab):
     filesystem.create_file_only_in_journal(1)
     since = lab.cursor()
     spectator = filesystem.start_mount(3, 'spectator')
-    cluster[3].wait_kernel('Joined cluster. Now mounting FS', since)
+    cluster[3].wait_kernel_message('Joined cluster. Now mounting FS', since)
     kill_and_wait_fenced(cluster, 1)
-    cluster[3].wait_kernel('recover jid 0 result busy', since)
+    cluster[3].wait_kernel_message('recover jid 0 result busy', since)
     assert spectator.running
 
     filesystem.mount(2)
@@ -366,9 +366,9 @@ def test_unmounting_node_does_not_report_an_added_journal_as_replayed(lab):
     host.run(f'mount -o remount,ro {MOUNT_POINT}')
     since = lab.cursor()
     lab.hosts[2].kill()
-    cluster[1].wait_kernel('waiting for an empty journal list', since)
+    cluster[1].wait_kernel_message('waiting for an empty journal list', since)
     filesystem.unmount(1)
-    assert not cluster[1].find_kernel('recover jid 1 result success', since)
+    assert not cluster[1].find_kernel_messages('recover jid 1 result success', since)
 
     filesystem.mount(3)
     assert filesystem.verify_synced_writes(3) == 1
@@ -388,7 +388,7 @@ def test_lock_that_is_granted_during_the_thaw_does_not_stay_frozen(lab):
     since = lab.cursor()
     lab.hosts[2].kill()
     reader = host.start(f'exec cat {FILE}')
-    cluster[1].wait_kernel('delivering a reply during the thaw', since)
+    cluster[1].wait_kernel_message('delivering a reply during the thaw', since)
     assert reader.result(30) == 'second'
     filesystem.unmount(1)
 
@@ -417,7 +417,7 @@ def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
     lab.power.set_mode('failing', target=2)
     since = lab.cursor()
     second.kill()
-    cluster[1].wait_kernel('member-failed, node 2', since)
+    cluster[1].wait_kernel_message('member-failed, node 2', since)
     rename = first.start('exec mv /mnt/meta/new_inode /mnt/meta/jindex/spare')
     lab.poll(lambda: re.search(r'H: s:EX .*\[mv\]',
                                first.run('cat /sys/kernel/debug/gfs2/lab:gfs/glocks')),
@@ -439,9 +439,9 @@ def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
     gfs2.stall_recovery(cluster[3])
     since = lab.cursor()
     filesystem.start_mount(3)
-    cluster[1].wait_kernel('connecting to 3', since)
+    cluster[1].wait_kernel_message('connecting to 3', since)
     kill_and_wait_fenced(cluster, 3)
-    cluster[1].wait_kernel(r'recover generation \d+ done', since, timeout=10)
+    cluster[1].wait_kernel_message(r'recover generation \d+ done', since, timeout=10)
     filesystem.write_on_all([1, 2])
     filesystem.finish(1, 2)
 
@@ -493,7 +493,7 @@ def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
 
     resume, since = gfs2.stall_recovery(cluster[3]), lab.cursor()
     mount = filesystem.start_mount(3)
-    cluster[3].wait_kernel('add member 3', since)
+    cluster[3].wait_kernel_message('add member 3', since)
     # The wait cause must not be "journals", because vcs_dlm has not yet handed the lockspace to
     # GFS2 (kernel-dlm.rst, K2).
     gfs2.wait_reported(cluster[3], 'listener list',

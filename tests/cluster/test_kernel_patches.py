@@ -277,8 +277,8 @@ def test_dlm_recovery_takes_milliseconds(lab):
     since = lab.cursor()
     lab.hosts[3].kill()
     for node in cluster.select([1, 2]):
-        start = node.wait_kernel(r'dlm_recover \d+$', since)
-        end = node.wait_kernel(r'dlm_recover \d+ generation \d+ done', since)
+        start = node.wait_kernel_message(r'dlm_recover \d+$', since)
+        end = node.wait_kernel_message(r'dlm_recover \d+ generation \d+ done', since)
         assert lab.meets_time_limit(end.time - start.time, 0.02)
     filesystem.write_on_all([1, 2])
     filesystem.finish(1, 2)
@@ -387,16 +387,16 @@ def make_control_lock_value_stale(cluster, journals=4, mkfs_options=''):
     # locks. For the rest of the DLM recovery, node 3 talks only to node 1.
     since = lab.cursor()
     lab.hosts[4].kill()
-    cluster[3].wait_kernel(r'dlm_recover_locks \d+ in', since)
+    cluster[3].wait_kernel_message(r'dlm_recover_locks \d+ in', since)
     lab.network.block_port(gfs2.DLM_PORT, (3, 2))
 
     # Wait until node 1 has backed off to one replay attempt per second, then return midway between
     # two attempts.
-    cluster[1].wait_kernel('recover jid 3 result busy', since)
+    cluster[1].wait_kernel_message('recover jid 3 result busy', since)
     lab.sleep(1)
-    cluster[1].wait_kernel('recover jid 3 result busy', lab.cursor())
+    cluster[1].wait_kernel_message('recover jid 3 result busy', lab.cursor())
     lab.sleep(0.5)
-    assert not cluster[3].find_kernel(r'recover generation \d+ jid 3', since)
+    assert not cluster[3].find_kernel_messages(r'recover generation \d+ jid 3', since)
     return filesystem
 
 
@@ -532,7 +532,7 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
     lab.poll(lambda: lab.disk.held_writes(1), what='the unmount to write')
     since = lab.cursor()
     lab.hosts[2].kill()
-    cluster[1].wait_kernel('jid=1: Looking at journal', since)
+    cluster[1].wait_kernel_message('jid=1: Looking at journal', since)
     lab.disk.release(1)
     unmount.result()
 
@@ -566,7 +566,7 @@ def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
     # Keep vcs-dlmd from interrupting the withdrawal.
     cluster[2].dlmd.kill(signal.SIGSTOP)
     lab.hosts[2].start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
-    cluster[2].wait_kernel('Journal recovery complete', since)
+    cluster[2].wait_kernel_message('Journal recovery complete', since)
 
 
 def connect_two_initiators(lab, holder_key):

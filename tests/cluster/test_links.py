@@ -28,7 +28,7 @@ def test_link_that_comes_up_late_causes_no_fence(lab):
     since = lab.cursor()
     lab.network.partition([1], [2])
     cluster.parallel(lambda node: node.join())
-    cluster[3].wait_kernel('node 1,2 cannot all reach each other', since, 30)
+    cluster[3].wait_kernel_message('node 1,2 cannot all reach each other', since, 30)
     lab.network.heal()
     cluster.wait_members([1, 2, 3])
     cluster.mount()

@@ -178,7 +178,7 @@ def assert_second_cluster_cannot_mount(lab, refusal):
     configuration.wait_output(first.host, 'status', 'member, quorate')
     since = lab.cursor()
     assert filesystem.start_mount(1).wait(), 'the second cluster has mounted the filesystem'
-    first.wait_kernel(refusal, since)
+    first.wait_kernel_message(refusal, since)
     return first
 
 

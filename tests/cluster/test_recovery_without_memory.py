@@ -47,12 +47,13 @@ def start_with_faulty_dlm(lab, master, *others, patch='recovery-without-memory')
 
 def assert_locks_recovered(filesystem, since):
     def count_locks(direction):
-        return sum(int(event.text.split()[-2]) for nodeid in (1, 2) for event in
-                   cluster[nodeid].find_kernel(rf'dlm_recover_locks \d+ {direction}$', since))
+        pattern = rf'dlm_recover_locks \d+ {direction}$'
+        return sum(int(event.text.split()[-2]) for nodeid in (1, 2)
+                   for event in cluster[nodeid].find_kernel_messages(pattern, since))
 
     cluster = filesystem.cluster
     for nodeid in 1, 2:
-        cluster[nodeid].wait_kernel(r'recover generation \d+ done', since, 300)
+        cluster[nodeid].wait_kernel_message(r'recover generation \d+ done', since, 300)
     assert count_locks('in') >= count_locks('out') > 0, 'a new master has lost a lock'
     assert_files_coherent(filesystem)
 
@@ -101,7 +102,7 @@ def test_recovery_resends_a_lock_for_which_an_unpatched_master_had_no_memory(lab
     set_dlm_fault_parameters(lab, 1, message=RCOM_LOCK, round=-1)
     since = lab.cursor()
     lab.hosts[3].kill()
-    filesystem.cluster[1].wait_kernel('dlm_recover_master_copy .* error -12', since, 120)
+    filesystem.cluster[1].wait_kernel_message('dlm_recover_master_copy .* error -12', since, 120)
     set_dlm_fault_parameters(lab, 1, round=0)
     assert_locks_recovered(filesystem, since)
     filesystem.finish(1, 2)
@@ -121,9 +122,9 @@ def test_unpatched_node_waits_if_patched_node_cannot_allocate_reply(lab, message
     set_dlm_fault_parameters(lab, 1, message=message, round=-1)
     since = lab.cursor()
     lab.hosts[3].kill()
-    cluster[1].wait_kernel(rf'waiting for memory \({request_name} from 2\)', since, 120)
+    cluster[1].wait_kernel_message(rf'waiting for memory \({request_name} from 2\)', since, 120)
     set_dlm_fault_parameters(lab, 1, round=0)
-    cluster[2].wait_kernel('listener dlm:gfs has been starting for more than', since, 300)
+    cluster[2].wait_kernel_message('listener dlm:gfs has been starting for more than', since, 300)
     gfs2.wait_reported(cluster[2], 'status', r'waiting for +start\b')
     assert not lab.events.find(r'recover generation \d+ done', since=since)
 
@@ -154,13 +155,13 @@ def test_second_node_failure_aborts_a_recovery_that_waits_for_memory(lab, place,
 
     lab.hosts[3].kill()
     for nodeid in 1, 2:
-        cluster[nodeid].wait_kernel('remove member 3', since)
+        cluster[nodeid].wait_kernel_message('remove member 3', since)
     assert lab.events.find(f'{function} error -4', since=since)
     assert not lab.events.find(r'recover generation \d+ done', since=since)
 
     set_dlm_fault_parameters(lab, 1, 2, round=0)
     for nodeid in 1, 2:
-        cluster[nodeid].wait_kernel(r'recover generation \d+ done', since, 300)
+        cluster[nodeid].wait_kernel_message(r'recover generation \d+ done', since, 300)
     assert_files_coherent(filesystem)
     filesystem.finish(1, 2)
 
@@ -172,7 +173,7 @@ def test_journal_is_replayed_although_allocations_failed_when_its_node_joined(la
     filesystem.create_file_only_in_journal(2)
     since = lab.cursor()
     lab.hosts[2].kill()
-    filesystem.cluster[1].wait_kernel('jid=1: Replayed', since, 120)
+    filesystem.cluster[1].wait_kernel_message('jid=1: Replayed', since, 120)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1)
 
@@ -184,15 +185,15 @@ def test_recovery_that_waits_for_memory_is_reported_and_can_be_aborted(lab):
     set_dlm_fault_parameters(lab, 1, round=-1)
     since, began = lab.cursor(), lab.now()
     filesystem.start_mount(3)
-    cluster[1].wait_kernel('gfs: recovery is waiting for memory', since)
-    cluster[1].wait_kernel('listener dlm:gfs has been starting for more than', since, 300)
+    cluster[1].wait_kernel_message('gfs: recovery is waiting for memory', since)
+    cluster[1].wait_kernel_message('listener dlm:gfs has been starting for more than', since, 300)
     for node in cluster:
         gfs2.wait_reported(node, 'status', r'waiting for +start\b')
-    assert len(cluster[1].find_kernel('fault in', since)) < 20 * (lab.now() - began), \
+    assert len(cluster[1].find_kernel_messages('fault in', since)) < 20 * (lab.now() - began), \
         'the DLM retries the allocation in a busy loop'
 
     lab.hosts[3].kill()
-    cluster[1].wait_kernel('remove member 3', since)
+    cluster[1].wait_kernel_message('remove member 3', since)
     set_dlm_fault_parameters(lab, 1, round=0)
     filesystem.write_on_all([1, 2])
     filesystem.finish(1, 2)

@@ -126,7 +126,7 @@ def check_panicked_node_is_reset_before_it_is_declared_off(lab, cluster):
     victim.allow('Kernel panic')
     victim.expect_exit()
     victim.start('echo 0 >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger')
-    cluster[1].wait_kernel('node 3: fenced .lease.', since)
+    cluster[1].wait_kernel_message('node 3: fenced .lease.', since)
     assert victim.state == 'off'
 
 

@@ -107,7 +107,7 @@ def test_fence_cancelled_between_two_power_supplies_is_reported(lab):
         host.put(configuration.FENCE_CONF, TWO_SUPPLIES, 0o600)
     since = lab.cursor()
     lab.network.partition([1], [2])
-    cluster[1].wait_kernel('right: off', since, 30)
+    cluster[1].wait_kernel_message('right: off', since, 30)
     lab.network.heal()
     lab.wait_for('cancelled while in progress', 1, 'fenced', since)
     cluster.wait_commits()

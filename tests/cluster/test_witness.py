@@ -224,7 +224,7 @@ def test_witness_does_not_fence_the_last_storage_node(lab):
     assert not fence_attempts(lab, 1)
     lab.network.heal()
     cluster[1].wait_event('quorum', since, quorate=True)
-    cluster[1].wait_kernel('node 3: no longer suspected', since)
+    cluster[1].wait_kernel_message('node 3: no longer suspected', since)
     lab.hosts[1].run('exec vcsctl node set lab node3 votes=0', 120)
     lab.hosts[WITNESS].kill()
     cluster.wait_members([1])

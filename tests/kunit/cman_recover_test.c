@@ -621,7 +621,7 @@ static void reconnecting_fenced_node_is_evicted_test(struct kunit *test)
  * Node 3 is fenced while there is no majority. Then node 4 returns and restores the majority. The
  * view must list node 3 as fenced, or node 3 would be fenced a second time.
  */
-static void view_records_fence_done_without_majority_test(struct kunit *test)
+static void next_view_lists_node_fenced_by_a_minority_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	struct sm_node *node = &w->nodes[0];
@@ -678,7 +678,7 @@ static struct kunit_case cman_recover_cases[] = {
 	KUNIT_CASE(joiner_of_other_coordinator_is_rechallenged_test),
 	KUNIT_CASE(second_failure_of_joiner_repeats_fence_test),
 	KUNIT_CASE(reconnecting_fenced_node_is_evicted_test),
-	KUNIT_CASE(view_records_fence_done_without_majority_test),
+	KUNIT_CASE(next_view_lists_node_fenced_by_a_minority_test),
 	KUNIT_CASE(ended_acceptor_is_not_listed_as_fenced_test),
 	KUNIT_CASE(storage_fenced_leader_is_evicted_test),
 	{}

@@ -98,7 +98,7 @@ static void direct_io_group_join(struct node *node, const char *cluster, bool ke
 
 void direct_io_group_update(struct node *node, const char *cluster)
 {
-	enum direct_io_need need = node_direct_io_need(node);
+	enum direct_io_need need = node_get_direct_io_need(node);
 	bool may_be_in_use = claim.handle && !node_guest_states_are_known(node);
 
 	marker_group_dispatch(&claim);

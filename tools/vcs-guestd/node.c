@@ -632,7 +632,7 @@ int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time)
 
 /* Direct I/O */
 
-enum direct_io_need node_direct_io_need(const struct node *node)
+enum direct_io_need node_get_direct_io_need(const struct node *node)
 {
 	enum direct_io_need need = DIRECT_IO_UNUSED;
 	const struct guest *guest;

@@ -162,7 +162,7 @@ const char *node_find_guest_blocking_drain(const struct node *node);
  * Returns the highest enum direct_io_need among the guests of all hosts and the start requests on
  * this host.
  */
-enum direct_io_need node_direct_io_need(const struct node *node);
+enum direct_io_need node_get_direct_io_need(const struct node *node);
 /* Returns true once the guest list includes every managed guest that is running on this host. */
 bool node_guest_states_are_known(const struct node *node);
 

@@ -103,7 +103,7 @@ class Cluster:
         since = self.lab.cursor()
         self.parallel(lambda node: node.mount(**parameters), nodeids)
         for node in self.select(nodeids):
-            node.wait_kernel(f'node {node.nodeid} now owns slots', since)
+            node.wait_kernel_message(f'node {node.nodeid} now owns slots', since)
 
     def start(self, **parameters):
         """Form the cluster and have all nodes write to minigfs. Returns self."""

@@ -144,11 +144,11 @@ class Node:
         return [event.match for event in self.lab.events.select(
             event_matcher(name, fields), self.nodeid, 'monitor', since)]
 
-    def wait_kernel(self, pattern, since=0, timeout=60):
+    def wait_kernel_message(self, pattern, since=0, timeout=60):
         """Return the first kernel message that matches."""
         return self.lab.wait_for(pattern, self.nodeid, 'kernel', since, timeout)
 
-    def find_kernel(self, pattern, since=0):
+    def find_kernel_messages(self, pattern, since=0):
         return self.lab.events.find(pattern, self.nodeid, 'kernel', since)
 
     # minigfs, the sample consumer (samples/gfslike)

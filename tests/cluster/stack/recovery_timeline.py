@@ -43,7 +43,7 @@ def _step_times(survivors, since, failure):
     """Summarize when each step occurred, over all survivors and filesystems."""
     times = {name: {} for name, _, _ in STEPS}
     for node in survivors:
-        lines = [(event.time, event.text) for event in node.find_kernel('', since)]
+        lines = [(event.time, event.text) for event in node.find_kernel_messages('', since)]
         lines += [(time, entry['log_code']) for entry in node.query('log')
                   if (time := node.host.time_of(entry['time_ns'])) >= failure]
         for time, text in lines:
@@ -60,7 +60,7 @@ def summarize_journal_head_lookups(survivors, since):
     largest number of lookups on one node.
     """
     spans = [[(event.time - int(event.match[1]) / 1000, event.time)
-              for event in node.find_kernel(HEAD_LOOKUP, since)] for node in survivors]
+              for event in node.find_kernel_messages(HEAD_LOOKUP, since)] for node in survivors]
     seconds = counted = 0
     for start, end in sorted(span for of_node in spans for span in of_node):
         seconds += max(0, end - max(start, counted))

@@ -156,7 +156,7 @@ static void guest_start_is_refused_until_direct_io_is_granted(void **state)
 	assert_false(web->direct_io);
 	node.self.direct_io_granted = true;
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
-	assert_int_equal(node_direct_io_need(&node), DIRECT_IO_IN_USE);
+	assert_int_equal(node_get_direct_io_need(&node), DIRECT_IO_IN_USE);
 }
 
 /* A guest that does not use direct I/O on the migration source might use it on the target. */
