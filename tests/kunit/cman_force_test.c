@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests forced nodelists and forced quorum. See also tests/model/sim. */
+#include "../../cman_plugin/proto/reconfig.h"
 #include "reconfig_world.h"
 #include "suite.h"
 
@@ -116,7 +117,10 @@ static void forced_quorum_keeps_nodelist_within_size_limit_test(struct kunit *te
 	while (set_nodelist(w, 0, nodes, true) == -E2BIG)
 		KUNIT_ASSERT_GT(test, nodes->user_data_len--, 256);
 	KUNIT_ASSERT_TRUE(test, sm->config.nodes.forced);
-	KUNIT_EXPECT_TRUE(test, cman_nodelist_is_within_size_limit(sm, &sm->config.nodes));
+	/* The limit already reserves space for the longer version number. */
+	*nodes = sm->config.nodes;
+	nodes->version = 2;
+	KUNIT_EXPECT_TRUE(test, cman_nodelist_is_within_size_limit(sm, nodes));
 }
 
 /*
