@@ -15,7 +15,7 @@
 
 /*
  * Probe the disks. To limit the load on the array, active disks are probed round-robin, one per
- * call. If the lease renewal is overdue, all disks are probed. A disk that is not active, or that
+ * call. If the lease renewal is late, all disks are probed. A disk that is not active, or that
  * has not answered its last probe, is probed on every call.
  */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)

@@ -91,7 +91,7 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 		next = min(next, now + RESEND_MS);
 	/*
 	 * Leave a pending timer alone if it expires by @next, because the tick work reschedules
-	 * itself. But rearm a timer that is overdue, as happens after a system suspend, during
+	 * itself. But rearm a timer whose deadline has passed, as after a system suspend, during
 	 * which jiffies stop.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))

@@ -43,7 +43,7 @@ def test_journal_replays_are_spread_over_the_survivors(lab):
     mounts.start_writers(2, lines=1)
     searches = lab.events.find(r'fsid=\w+:fs(\d)\.\d+: jid=\d+: Looking at journal',
                                source='kernel', since=since)
-    # Check this only in virtual time: the preferred replayer has a head start of milliseconds, so
+    # Check this only in virtual time: the preferred replayer starts only milliseconds earlier, so
     # in real time another node may win.
     if lab.mode == 'virtual':
         assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==

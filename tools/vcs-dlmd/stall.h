@@ -61,7 +61,7 @@ void stall_reset_on_uevent(struct stall_monitor *monitor, bool replayed);
 void stall_add_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
 /*
  * Return true if, during a freeze, the recovery uevent that GFS2 normally sends every second is
- * overdue. The caller must then sample the disk's activity more often.
+ * late. The caller must then sample the disk's activity more often.
  */
 bool stall_freeze_deadlock_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 

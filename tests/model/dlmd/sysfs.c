@@ -242,7 +242,7 @@ static void check_comm_removal(const struct node *node, const struct node *other
 
 	if (session && other->host->on && other->host->member && node->host->member &&
 	    other->dlm.sessions[node - nodes] == session)
-		model_fail("node %u removed comms/%u and so reset its DLM sequence numbers, but the peer did not",
+		model_fail("node %u reset its DLM sequence numbers, but peer %u did not",
 			   node->nodeid, other->nodeid);
 }
 

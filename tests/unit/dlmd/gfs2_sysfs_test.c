@@ -90,6 +90,8 @@ static enum gfs2_lock_state poll_lock_state(struct gfs2 state)
 
 static void test_gfs2_lock_state_is_derived_from_sysfs(void **state)
 {
+	struct gfs2 withdrawn_and_blocked = { .checked = true, .blocked = true, .withdrawn = true };
+
 	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true }), GFS2_LOCKS_RECOVERED);
 	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true, .blocked = true }),
 			 GFS2_LOCKS_BLOCKED);
@@ -97,8 +99,7 @@ static void test_gfs2_lock_state_is_derived_from_sysfs(void **state)
 			 GFS2_LOCKS_UNBLOCKED);
 	assert_int_equal(poll_lock_state((struct gfs2){ .blocked = true, .withdrawn = true }),
 			 GFS2_LOCKS_UNBLOCKED);
-	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true, .blocked = true,
-							.withdrawn = true }), GFS2_LOCKS_BLOCKED);
+	assert_int_equal(poll_lock_state(withdrawn_and_blocked), GFS2_LOCKS_BLOCKED);
 	assert_int_equal(poll_lock_state((struct gfs2){ .no_journal = true }), GFS2_LOCKS_BLOCKED);
 	assert_int_equal(poll_lock_state((struct gfs2){ .checked = false }), GFS2_LOCKS_UNBLOCKED);
 }
