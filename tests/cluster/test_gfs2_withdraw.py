@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """A node on which GFS2 withdraws reboots and is fenced (safety.rst, D2)."""
 
+import re
 import struct
 
 import pytest
@@ -41,6 +42,46 @@ def test_node_is_fenced_and_its_journal_is_replayed(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify_synced_writes(2)
     filesystem.finish(1, 2)
+
+
+@pytest.mark.also(slow=['cman-sid'])
+def test_disk_error_with_errors_panic_loses_no_synced_write(lab):
+    """Node 3 loses the disk while all nodes write, both to their own files and to a shared one."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster, options=gfs2.RECOMMENDED_OPTIONS).start()
+    filesystem.start_per_node_writers()
+    filesystem.start_shared_writers()
+    lab.hosts[3].allow('I/O error')
+    lab.hosts[3].expect_exit(ignore_after='panic requested')
+
+    since = lab.cursor()
+    lab.disk.block(3)
+    lab.hosts[3].wait_exit()
+    assert 'panic requested' in lab.hosts[3].console_tail(300)
+    cluster.wait_fenced(3, since)
+
+    filesystem.wait_writes('sharer1', 2)
+    filesystem.stop_writers(1, 2)
+    filesystem.verify_synced_writes(2)
+    filesystem.finish(1, 2, fsck=True)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'], any_dlm=False, any_manager=False)
+def test_check_warns_until_the_filesystem_is_remounted_with_errors_panic(lab):
+    cluster = Cluster(lab)
+    gfs2.Gfs2(cluster).start()
+    host = lab.hosts[1]
+    host.put('/tmp/lab.conf', f'[cluster]\n[node 1]\naddress = {host.address}\n')
+
+    def check():
+        return cluster[1].vcsctl('check /tmp/lab.conf', 120)[1]
+
+    remedy, = re.findall(rf'^WARN +GFS2 +{MOUNT_POINT} is mounted without .* run "(.*)"', check(),
+                         re.M)
+    host.run(remedy)
+    report = check()
+    assert 'TCP port 21064' in report and 'errors=panic' not in report
 
 
 @pytest.mark.slow

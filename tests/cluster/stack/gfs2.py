@@ -35,6 +35,8 @@ END
 chmod +x $program
 '''
 
+# The mount options from the manual. Most tests omit errors=panic, so that they detect withdrawals.
+RECOMMENDED_OPTIONS = 'noatime,errors=panic'
 # In Linux 6.1 a withdrawal hangs if it coincides with the periodic statfs sync.
 NO_STATFS_SYNC = 'noatime,statfs_quantum=3600'
 
