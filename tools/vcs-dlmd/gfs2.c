@@ -58,14 +58,6 @@ static char gfs2_read_flag(const char *cluster, const char *ls_name, const char 
 	return *text;
 }
 
-enum gfs2_withdrawal gfs2_get_withdrawal(const char *cluster, const char *ls_name)
-{
-	if (gfs2_read_flag(cluster, ls_name, "withdraw") != '1')
-		return GFS2_NOT_WITHDRAWN;
-	return gfs2_is_ready_to_replay(cluster, ls_name) ? GFS2_WITHDRAWN_IN_USE :
-							   GFS2_WITHDRAWN_IN_MOUNT;
-}
-
 void gfs2_ack_withdraw(const char *cluster, const char *ls_name)
 {
 	sysfs_write("1", 1, GFS2 "/lock_module/withdraw", cluster, ls_name);
@@ -85,6 +77,24 @@ static int gfs2_read_status(const char *cluster, const char *ls_name, const char
 bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name)
 {
 	return gfs2_read_status(cluster, ls_name, "Journal Checked:") > 0;
+}
+
+/*
+ * Return true if GFS2 may have written to the disk. A mount replays journals before it reports its
+ * journal as checked, but only after it has set the number of free log blocks.
+ */
+static bool gfs2_may_have_written(const char *cluster, const char *ls_name)
+{
+	return gfs2_read_status(cluster, ls_name, "sd_log_blks_free:") > 0 ||
+	       gfs2_is_ready_to_replay(cluster, ls_name);
+}
+
+enum gfs2_withdrawal gfs2_get_withdrawal(const char *cluster, const char *ls_name)
+{
+	if (gfs2_read_flag(cluster, ls_name, "withdraw") != '1')
+		return GFS2_NOT_WITHDRAWN;
+	return gfs2_may_have_written(cluster, ls_name) ? GFS2_WITHDRAWN_IN_USE :
+							 GFS2_WITHDRAWN_IN_MOUNT;
 }
 
 bool gfs2_is_spectator(const char *cluster, const char *ls_name)
@@ -197,7 +207,7 @@ enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, con
 	char withdrawn = gfs2_read_flag(cluster, ls_name, "withdraw");
 
 	if (blocked == '1')
-		return withdrawn == '1' && !gfs2_is_ready_to_replay(cluster, ls_name) &&
+		return withdrawn == '1' && !gfs2_may_have_written(cluster, ls_name) &&
 		       gfs2_unblock(cluster, ls_name) ? GFS2_LOCKS_UNBLOCKED : GFS2_LOCKS_BLOCKED;
 	/* A mount that has no journal ID yet will soon block locking, so report it as blocked. */
 	if (gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0)

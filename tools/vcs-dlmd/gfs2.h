@@ -36,7 +36,7 @@ uint64_t gfs2_get_locked_logs(void);
 
 enum gfs2_withdrawal {
 	GFS2_NOT_WITHDRAWN,
-	/* before the mount had checked its journal, and so before any write except a replay */
+	/* before the mount had opened its journal, and so before any write */
 	GFS2_WITHDRAWN_IN_MOUNT,
 	GFS2_WITHDRAWN_IN_USE,
 };

@@ -231,9 +231,10 @@ static _Noreturn void ls_exit_after_withdrawal_locked(const struct lockspace *ls
 {
 	/*
 	 * Start the core's client timeout now. The exit alone would not close the socket while
-	 * another thread is waiting for a hung disk.
+	 * another thread is waiting for a hung disk. Just after a handover, the lockspace has
+	 * members but no listener yet.
 	 */
-	if (ls && ls->member_list.nr_members && !ls->leave_requested)
+	if (ls && ls->member_list.nr_members && ls->listener && !ls->leave_requested)
 		close(vcs_listener_fd(ls->listener));
 	fatal_error(name, "GFS2 has withdrawn after an error (see the kernel log)");
 }

@@ -18,6 +18,7 @@ static struct gfs2 {
 	bool blocked, withdrawn;
 	bool no_journal;	/* mounting, and the DLM has not recovered yet */
 	bool checked;		/* GFS2 has checked its own journal */
+	int free_log_blocks;	/* 0 until GFS2 opens its journal, and while the log is full */
 	bool spectator;
 	int journal;
 	bool remote_withdraw;
@@ -49,8 +50,9 @@ void __wrap_sysfs_read(char *text, size_t size, const char *dir, const char *fil
 		*text = '\0';
 	else if (!strcmp(file, "status"))
 		snprintf(text, size,
-			 "Journal Checked: %d\nNo Journal ID: %d\nSpectator: %d\nRemote Withdraw: %d\n",
-			 fs.checked, fs.no_journal, fs.spectator, fs.remote_withdraw);
+			 "Journal Checked: %d\nNo Journal ID: %d\nSpectator: %d\nRemote Withdraw: %d\nsd_log_blks_free: %d\n",
+			 fs.checked, fs.no_journal, fs.spectator, fs.remote_withdraw,
+			 fs.free_log_blocks);
 	else if (!strcmp(file, "lock_module/jid"))
 		snprintf(text, size, "%d\n", fs.journal);
 	else
@@ -126,6 +128,14 @@ static void test_local_and_remote_withdrawals_are_recognized(void **state)
 	assert_false(gfs2_in_remote_withdraw("alpha", "data"));
 	fs.remote_withdraw = true;
 	assert_true(gfs2_in_remote_withdraw("alpha", "data"));
+}
+
+static void test_withdrawal_during_the_replay_of_a_mount_needs_a_fence(void **state)
+{
+	const struct gfs2 replaying = { .free_log_blocks = 1, .blocked = true, .withdrawn = true };
+
+	assert_int_equal(poll_lock_state(replaying), GFS2_LOCKS_BLOCKED);
+	assert_int_equal(gfs2_get_withdrawal("alpha", "data"), GFS2_WITHDRAWN_IN_USE);
 }
 
 static void test_unreadable_sysfs_file_is_logged_with_its_path(void **state)
@@ -217,6 +227,7 @@ int main(void)
 		cmocka_unit_test(test_gfs2_lock_state_is_derived_from_sysfs),
 		cmocka_unit_test(test_mount_without_a_journal_does_not_wait_for_replay),
 		cmocka_unit_test(test_local_and_remote_withdrawals_are_recognized),
+		cmocka_unit_test(test_withdrawal_during_the_replay_of_a_mount_needs_a_fence),
 		cmocka_unit_test(test_unreadable_sysfs_file_is_logged_with_its_path),
 		cmocka_unit_test(test_get_jid_returns_journal_id_or_none_or_unknown),
 		cmocka_unit_test(test_lockspace_start_updates_configfs_member_directories),
