@@ -36,8 +36,10 @@ static void sm_queue_packet(struct sm_world *w, u32 from, const struct cman_acti
 	packet->from = from;
 	packet->dst = action->send.dst & ~w->cut[from];
 	packet->len = action->send.len;
-	packet->data = kmemdup(action->send.data, packet->len, GFP_KERNEL);
+	/* KUnit frees the packets that are still in flight when the test ends. */
+	packet->data = kunit_kzalloc(w->test, packet->len, GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(w->test, packet->data);
+	memcpy(packet->data, action->send.data, packet->len);
 }
 
 void sm_send_event(struct sm_world *w, u32 n, struct cman_event *event)
@@ -124,7 +126,7 @@ void sm_flush_packets(struct sm_world *w)
 		w->nr_wire--;
 		memmove(w->wire, w->wire + 1, w->nr_wire * sizeof(packet));
 		sm_deliver_packet(w, &packet);
-		kfree(packet.data);
+		kunit_kfree(w->test, packet.data);
 	}
 	KUNIT_EXPECT_EQ(w->test, w->nr_wire, 0);
 }

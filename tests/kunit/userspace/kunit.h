@@ -36,6 +36,7 @@ __printf(5, 6)
 void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 		const char *format, ...);
 #define kunit_kzalloc(test, size, gfp) kzalloc(size, gfp)
+#define kunit_kfree(test, memory) kfree(memory)
 #define kunit_kcalloc(test, nr, size, gfp) kcalloc(nr, size, gfp)
 
 #define KUNIT_FAIL(test, ...)						\
