@@ -204,6 +204,9 @@ def format_failure_report(lab, name):
         with contextlib.suppress(AssertionError, LabError):
             if host.state == 'up':
                 lines.append(host.try_run(BLOCKED_GLOCKS, timeout=5)[1])
+                if lab.needs.debian:
+                    lines += [f'--- journal of {host.name}',
+                              host.try_run('journalctl -n 40 --no-pager', timeout=60)[1]]
         lines += [f'--- last events of {host.name}', lab.events.tail(host.nodeid)]
     if isinstance(lab.disk, Disk):
         lines.append(f'--- {Answers(lab.disk.records()).report()}')
