@@ -15,6 +15,9 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 BLOCK = 4096
 # The position of the master directory's block number on the disk, within the superblock.
 MASTER_DIRECTORY_FIELD = 65536 + 56
+# The magic number and block type at the start of a log header.
+LOG_HEADER = struct.pack('>II', 0x01161970, 8)
+JOURNAL_BYTES = 8 << 20
 
 
 def wait_rebooted_and_fenced(cluster, nodeid, since):
@@ -253,3 +256,95 @@ def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
     lab.poll(lambda: 'dlm:gfs' not in cluster[1].vcsctl('listener list')[1],
              what='the node to leave the lockspace')
     assert cluster[1].dlmd.running
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
+def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
+    """After an outage, node 1 replays the first and last journals while node 3 waits to mount.
+
+    If GFS2 withdraws during that replay, it skips the last journal, but still lets node 3 mount.
+    """
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster, options=gfs2.RECOMMENDED_OPTIONS).start(journals=5)
+    filesystem.unmount(2, 3, 4)
+    lab.hosts[5].run(f'mkdir {MOUNT_POINT}/of5 && sync')
+    filesystem.create_file_only_in_journal(1)
+    directory = int(lab.hosts[1].run(f'stat -c %i {MOUNT_POINT}/of1'))
+    filesystem.start_writer(5, 'last5', 'of5/last', count=1).result()
+    for host in lab.hosts.values():
+        host.kill()
+    lab.boot()
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+
+    gfs2.expect_withdrawal(lab.hosts[1])
+    lab.hosts[1].expect_exit(ignore_after='writing to journal|panic requested')
+    lab.disk.hold(1, directory * BLOCK, BLOCK)
+    filesystem.start_mount(1)
+    lab.poll(lambda: lab.disk.held_writes(1), 30, 'the replay to reach the disk array')
+    mount = filesystem.start_mount(3)
+    # No event shows that node 3 is waiting for the first mount.
+    lab.sleep(2)
+
+    # Fail the write that marks the first journal as clean. GFS2 would reach the last journal
+    # within 30 ms, so lab.poll() is too slow.
+    lab.disk.release(1)
+    lab.disk.hold(1, lab.disk.read(0, lab.disk.size).index(LOG_HEADER), JOURNAL_BYTES)
+    for _ in range(100):
+        lab.sleep(0.0005)
+        if lab.disk.held_writes(1):
+            break
+    lab.disk.block(1)
+    lab.disk.release(1)
+    mount.result()
+    assert filesystem.verify_synced_writes(3) == 2
+
+
+@pytest.mark.slow
+@pytest.mark.lab(any_manager=False)
+def test_withdrawal_during_a_reload_is_handled_by_the_new_daemon(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
+    filesystem.start_per_node_writers()
+    gfs2.start_slow_reload(cluster[3])
+
+    since = lab.cursor()
+    start_withdrawal(lab.hosts[3])
+    status = cluster[3].dlmd.wait()
+    cluster.wait_fenced(3, since)
+    filesystem.start_takeover_writer(1, 'own3').result()
+    filesystem.verify_synced_writes(2)
+    assert status == 1
+    wait_rebooted_and_fenced(cluster, 3, since)
+    filesystem.finish(1, 2)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4, any_manager=False)
+@pytest.mark.parametrize('delay', [0, 11])
+def test_failure_and_reload_after_a_withdrawal_lose_no_write(lab, delay):
+    """Node 4 only keeps the cluster quorate. Node 3 also writes to a second filesystem."""
+    cluster = Cluster(lab, votes={4: 2})
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    filesystems = gfs2.make_two_filesystems(cluster)
+    for filesystem in filesystems:
+        filesystem.mount(1, 2, 3)
+    filesystems[0].start_per_node_writers(1, 2, 3)
+    filesystems[1].start_shared_writers(1, 2, 3)
+
+    since = lab.cursor()
+    start_withdrawal(lab.hosts[3])
+    lab.sleep(delay)
+    lab.hosts[2].kill()
+    gfs2.reload_dlmd(cluster[1])
+    wait_rebooted_and_fenced(cluster, 3, since)
+
+    for nodeid in 2, 3:
+        filesystems[0].start_takeover_writer(1, f'own{nodeid}').result()
+    filesystems[1].wait_writes('sharer1', 2)
+    for filesystem in filesystems:
+        filesystem.verify_synced_writes(1)
+        filesystem.stop_writers(1)
+        filesystem.unmount(1)

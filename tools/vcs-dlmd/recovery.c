@@ -274,6 +274,20 @@ static void ls_check_control_lock_loss(struct lockspace *ls, const struct vcs_ch
 		ls->orphans.need = REPLAY_PREFERRED;
 }
 
+/*
+ * Return true if the local mount is about to be the first of its filesystem. No member can hold a
+ * lock before the oldest member has started its DLM.
+ */
+static bool ls_is_first_mount(const struct lockspace *ls, const struct vcs_change *change)
+{
+	if (ls->member_list.nr_members)
+		return false;
+	for (size_t i = 0; i < change->nr_members; i++)
+		if (change->members[i].joined_seq < change->local->joined_seq)
+			return false;
+	return gfs2_exists(ls->cluster, ls->name);
+}
+
 static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
 {
 	struct lockspace *ls = arg;
@@ -293,6 +307,13 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 		if (member_list_jid_is_lost(&ls->member_list, change->failed[i].incarnation))
 			ls->orphans.need = REPLAY_REQUIRED;
 	ls_check_control_lock_loss(ls, change);
+	/*
+	 * If GFS2 withdraws during the first mount, it skips the remaining journals, but still lets
+	 * the other nodes mount (safety.rst, S8). A first spectator mount refuses dirty journals.
+	 */
+	if (ls->orphans.need == REPLAY_NOT_NEEDED && ls_is_first_mount(ls, change) &&
+	    !gfs2_is_spectator(ls->cluster, ls->name))
+		ls->orphans.need = REPLAY_PREFERRED;
 	plock_sync_start_recovery(&ls->plocks, change);
 	journal_start_recovery(&ls->journal, change->id.seq);
 	if (ls->orphans.seen_failure && gfs2_mount_is_blocked(ls->cluster, ls->name))

@@ -24,6 +24,30 @@ bool __wrap_dlm_ls_stop(const char *ls)
 	return true;
 }
 
+static unsigned int nr_acks;
+
+void __wrap_gfs2_ack_withdraw(const char *name, const char *ls)
+{
+	nr_acks++;
+}
+
+static bool used_null_listener;
+
+/* In these tests, a listener is just a file descriptor. */
+int __wrap_vcs_listener_fd(const struct vcs_listener *listener)
+{
+	used_null_listener |= !listener;
+	return listener ? *(const int *)listener : -1;
+}
+
+static const char *walked_lockspace;
+
+void __wrap_dlm_walk_lockspaces(dlm_ls_fn fn, void *arg)
+{
+	if (walked_lockspace)
+		fn(walked_lockspace, arg);
+}
+
 bool __wrap_gfs2_in_remote_withdraw(const char *name, const char *ls)
 {
 	return in_remote_withdraw;
@@ -760,6 +784,82 @@ static void test_withdrawal_stops_the_dlm_and_is_fatal(void **state)
 	assert_int_equal(nr_dlm_stops, 1);
 }
 
+/* Make "data" the only lockspace, and give it the filesystem state @gfs2. */
+static struct lockspace *add_started_lockspace(enum gfs2_withdrawal gfs2)
+{
+	lockspaces = ls_alloc();
+	strcpy(lockspaces->name, "data");
+	lockspaces->member_list.nr_members = 1;
+	lockspaces->plocks.device = 1;
+	withdrawal = gfs2;
+	has_gfs2 = true;
+	nr_acks = 0;
+	nr_dlm_stops = 0;
+	nr_passes = 0;
+	used_null_listener = false;
+	return lockspaces;
+}
+
+static int remove_lockspace(void **state)
+{
+	/* fatal_error() leaves the lock held. */
+	pthread_mutex_trylock(&lockspaces_lock);
+	pthread_mutex_unlock(&lockspaces_lock);
+	lockspaces = NULL;
+	walked_lockspace = NULL;
+	withdrawal = GFS2_NOT_WITHDRAWN;
+	has_gfs2 = false;
+	return 0;
+}
+
+/*
+ * An acknowledgment would let GFS2 release its lockspace. A socket that stays open would postpone
+ * the reboot while another thread waits for a hung disk (safety.rst, D2).
+ */
+static void test_withdrawal_closes_the_listener_and_is_not_acknowledged(void **state)
+{
+	int fd = dup(STDOUT_FILENO);
+
+	add_started_lockspace(GFS2_WITHDRAWN_IN_USE)->listener = (struct vcs_listener *)&fd;
+	expect_assert_failure(lockspace_check_withdrawal("data"));
+	assert_int_equal(nr_acks, 0);
+	assert_int_equal(close(fd), -1);
+}
+
+/* After a handover, the first poll can precede the registration of the listener. */
+static void test_withdrawal_is_handled_without_a_listener(void **state)
+{
+	add_started_lockspace(GFS2_WITHDRAWN_IN_USE);
+	expect_assert_failure(lockspace_check_withdrawal("data"));
+	assert_false(used_null_listener);
+}
+
+/* GFS2 may send no uevent, so only the poll limits how long it can release locks. */
+static void test_withdrawals_are_polled_every_second(void **state)
+{
+	int ms = lockspaces_poll_withdrawals();
+
+	assert_in_range(ms, 1, 1000);
+	add_started_lockspace(GFS2_WITHDRAWN_IN_USE);
+	walked_lockspace = "data";
+	poll(NULL, 0, ms + 1);
+	expect_assert_failure(lockspaces_poll_withdrawals());
+}
+
+/* Only a lockspace of GFS2 can be abandoned. Stopping it would call into the freed filesystem. */
+static void test_abandoned_lockspace_is_fatal_and_is_not_stopped(void **state)
+{
+	struct lockspace *ls = add_started_lockspace(GFS2_NOT_WITHDRAWN);
+
+	lockspace_check_withdrawal("data");
+	has_gfs2 = false;
+	ls->plocks.device = 0;
+	lockspace_check_withdrawal("data");
+	ls->plocks.device = 1;
+	expect_assert_failure(lockspace_check_withdrawal("data"));
+	assert_int_equal(nr_dlm_stops, 0);
+}
+
 static void test_rejection_fails_the_mount_but_an_eviction_does_not(void **state)
 {
 	struct lockspace ls = { 0 };
@@ -814,6 +914,15 @@ int main(void)
 		cmocka_unit_test(test_group_level_mismatch_error_names_vcs_dlm),
 		cmocka_unit_test(test_recovery_waits_for_a_replay_that_a_withdrawal_has_started),
 		cmocka_unit_test(test_withdrawal_stops_the_dlm_and_is_fatal),
+		cmocka_unit_test_teardown(
+			test_withdrawal_closes_the_listener_and_is_not_acknowledged,
+			remove_lockspace),
+		cmocka_unit_test_teardown(test_withdrawal_is_handled_without_a_listener,
+					  remove_lockspace),
+		cmocka_unit_test_teardown(test_withdrawals_are_polled_every_second,
+					  remove_lockspace),
+		cmocka_unit_test_teardown(test_abandoned_lockspace_is_fatal_and_is_not_stopped,
+					  remove_lockspace),
 		cmocka_unit_test(test_rejection_fails_the_mount_but_an_eviction_does_not),
 		cmocka_unit_test(test_sysfs_and_configfs_errors_are_reported),
 	};
