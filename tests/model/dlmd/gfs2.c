@@ -540,7 +540,7 @@ static bool journal_recovery_is_idle(const void *arg)
 {
 	const struct gfs2 *fs = arg;
 
-	return !fs->blocked && !fs->work_running;
+	return !fs->blocked && !fs->work_running && !fs->nr_reading;
 }
 
 static void stop_fs_tasks(struct gfs2 *fs)
