@@ -348,3 +348,23 @@ def test_failure_and_reload_after_a_withdrawal_lose_no_write(lab, delay):
         filesystem.verify_synced_writes(1)
         filesystem.stop_writers(1)
         filesystem.unmount(1)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(any_manager=False)
+def test_remount_does_not_hide_a_withdrawal_during_the_unmount(lab):
+    """The sysfs directory of each new mount briefly hides that the old filesystem is gone."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
+    host = lab.hosts[3]
+    filesystem.create_file_only_in_journal(3)
+    host.run('exec sync')
+    gfs2.expect_withdrawal(host)
+
+    since = lab.cursor()
+    lab.disk.block(3)
+    host.spawn(f'umount {MOUNT_POINT}; for i in $(seq 200); do '
+               f'mount -t gfs2 {filesystem.device} {MOUNT_POINT}; usleep 20000; done', 'mount')
+    wait_rebooted_and_fenced(cluster, 3, since)
+    assert filesystem.verify_synced_writes(1) == 1
+    filesystem.finish(1, 2)
