@@ -258,7 +258,6 @@ def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
     assert cluster[1].dlmd.running
 
 
-@pytest.mark.slow
 @pytest.mark.lab(hosts=5, any_manager=False, portable=False)
 def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
     """After an outage, node 1 replays the first and last journals while node 3 waits to mount.
