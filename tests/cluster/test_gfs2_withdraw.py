@@ -284,12 +284,13 @@ def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
     lab.poll(lambda: lab.disk.held_writes(1), 30, 'the replay to reach the disk array')
     mount = filesystem.start_mount(3)
     # No event shows that node 3 is waiting for the first mount.
-    lab.sleep(2)
+    lab.sleep(1.45)
+    first_journal = lab.disk.read(0, lab.disk.size).index(LOG_HEADER)
 
     # Fail the write that marks the first journal as clean. GFS2 would reach the last journal
     # within 30 ms, so lab.poll() is too slow.
     lab.disk.release(1)
-    lab.disk.hold(1, lab.disk.read(0, lab.disk.size).index(LOG_HEADER), JOURNAL_BYTES)
+    lab.disk.hold(1, first_journal, JOURNAL_BYTES)
     for _ in range(100):
         lab.sleep(0.0005)
         if lab.disk.held_writes(1):
