@@ -370,6 +370,9 @@ def test_dlmd_that_cannot_replay_stops_waiting_once_gfs2_resumed_on_a_peer(lab, 
     replayer = wait_for_replaying_node(lab, since)
     peer, victim = (nodeid for nodeid in survivors if nodeid != replayer)
     gfs2.wait_reported(cluster[replayer], 'listener list', 'journals')
+    # Stop the daemon while it is idle. Otherwise, it would later resume in the middle of its event
+    # loop, and see that GFS2 has resumed before it gets the stop() callback.
+    lab.sleep(1)
     cluster[replayer].dlmd.kill(signal.SIGSTOP)
     for nodeid in survivors:
         lab.disk.release(nodeid)
