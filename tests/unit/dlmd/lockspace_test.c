@@ -816,7 +816,7 @@ static int remove_lockspace(void **state)
  * An acknowledgment would let GFS2 release its lockspace. A socket that stays open would postpone
  * the reboot while another thread waits for a hung disk (safety.rst, D2).
  */
-static void test_withdrawal_closes_the_listener_and_is_not_acknowledged(void **state)
+static void test_withdrawal_closes_the_listener_without_an_ack(void **state)
 {
 	int fd = dup(STDOUT_FILENO);
 
@@ -914,9 +914,8 @@ int main(void)
 		cmocka_unit_test(test_group_level_mismatch_error_names_vcs_dlm),
 		cmocka_unit_test(test_recovery_waits_for_a_replay_that_a_withdrawal_has_started),
 		cmocka_unit_test(test_withdrawal_stops_the_dlm_and_is_fatal),
-		cmocka_unit_test_teardown(
-			test_withdrawal_closes_the_listener_and_is_not_acknowledged,
-			remove_lockspace),
+		cmocka_unit_test_teardown(test_withdrawal_closes_the_listener_without_an_ack,
+					  remove_lockspace),
 		cmocka_unit_test_teardown(test_withdrawal_is_handled_without_a_listener,
 					  remove_lockspace),
 		cmocka_unit_test_teardown(test_withdrawals_are_polled_every_second,
