@@ -24,9 +24,12 @@ def wait_rebooted_and_fenced(cluster, nodeid, since):
     host = cluster[nodeid].host
     host.wait_exit()
     message = 'GFS2 has withdrawn after an error'
-    # With vcs_dlm, the node reboots before the lab's agent can forward the message.
-    assert (message in host.console_tail(200) if cluster.lab.needs.kernel_dlm else
-            cluster.lab.events.find(message, nodeid, 'dlmd', since))
+    console = host.console_tail(200)
+    # GFS2 of Linux 7.2 can crash before the withdrawal is noticed; see kernel-bugs.rst.
+    if not re.search(r'BUG(: failure)? at (fs/gfs2/)?glock\.c', console):
+        # With vcs_dlm, the node reboots before the lab's agent can forward the message.
+        assert (message in console if cluster.lab.needs.kernel_dlm else
+                cluster.lab.events.find(message, nodeid, 'dlmd', since))
     cluster.wait_fenced(nodeid, since)
 
 
