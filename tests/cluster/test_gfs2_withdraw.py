@@ -26,7 +26,8 @@ def wait_rebooted_and_fenced(cluster, nodeid, since):
     message = 'GFS2 has withdrawn after an error'
     console = host.console_tail(200)
     # GFS2 of Linux 7.2 can crash before the withdrawal is noticed; see kernel-bugs.rst.
-    if not re.search(r'BUG(: failure)? at (fs/gfs2/)?glock\.c', console):
+    crashed = re.search(r'BUG(: failure)? at (fs/gfs2/)?glock\.c', console)
+    if not crashed or cluster.lab.kernel.release.startswith(('6.1.', '6.12.')):
         # With vcs_dlm, the node reboots before the lab's agent can forward the message.
         assert (message in console if cluster.lab.needs.kernel_dlm else
                 cluster.lab.events.find(message, nodeid, 'dlmd', since))
