@@ -137,7 +137,8 @@ static const char *orphans_replay_on_disk(const struct orphans *orphans)
 		return "cannot open the disk for writing";
 	error = gfs2_replay_unused_journals(&disk, orphans->used, &stats);
 	disk_close(&disk);
-	if (!error)
+	/* The first mount of a clean filesystem is not worth a message. */
+	if (!error && (stats.journals || orphans->seen_failure || orphans->results_requested))
 		log_text(LOG_NOTICE, "%s: replayed %u journals of failed nodes (%u blocks)",
 			 orphans->ls_name, stats.journals, stats.blocks);
 	return error;

@@ -65,6 +65,7 @@ struct lockspace {
 
 	/* The fields from @next to @journal_map are written under lockspaces_lock. */
 	struct lockspace *next;
+	struct vcs_listener *listener;
 	enum ls_state state;
 	bool waiting;			/* the thread is sleeping, so a handover is possible */
 	bool in_replay;			/* the thread replays journals; see ls_set_in_replay() */
@@ -75,7 +76,6 @@ struct lockspace {
 	enum stall stall;		/* see ls_update_replay_stall() */
 	struct journal_map journal_map;	/* only .entries needs the lock */
 
-	struct vcs_listener *listener;
 	int rejection;			/* error code if the group rejected this node, or 0 */
 	bool has_joined;		/* on_start() was called, possibly before a handover */
 	struct lockspace_disk disk;

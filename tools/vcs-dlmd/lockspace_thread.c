@@ -122,6 +122,16 @@ static int ls_check_dlm_fix(struct lockspace *ls)
 	return ret;
 }
 
+static void ls_set_listener(struct lockspace *ls, struct vcs_listener *listener)
+{
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->listener = listener;
+	pthread_mutex_unlock(&lockspaces_lock);
+	ls->plocks.listener = listener;
+	ls->journal.listener = listener;
+	ls->orphans.listener = listener;
+}
+
 int ls_join_group(struct lockspace *ls)
 {
 	static const struct vcs_listener_options options = {
@@ -131,6 +141,7 @@ int ls_join_group(struct lockspace *ls)
 		.self_fence = true,
 	};
 	char name[sizeof(DLM_GROUP_PREFIX) + DLM_NAME_MAX], reason[DISK_REASON_MAX];
+	struct vcs_listener *listener;
 	struct vcs_error e;
 	int ret;
 
@@ -165,16 +176,14 @@ int ls_join_group(struct lockspace *ls)
 	if (ret)
 		return ret;
 	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
-	while (is_transient_error(ret = vcs_register_listener(&ls->listener, ls->cluster, name,
+	while (is_transient_error(ret = vcs_register_listener(&listener, ls->cluster, name,
 							      &options, &ls_ops, ls, &e)))
 		ls_wait(ls, RETRY_MS);
 	if (ret) {
 		ls_report_rejection(ls, ret == -EINVAL && !strcmp(e.attr, "LEVEL"), e.text);
 		return ret;
 	}
-	ls->plocks.listener = ls->listener;
-	ls->journal.listener = ls->listener;
-	ls->orphans.listener = ls->listener;
+	ls_set_listener(ls, listener);
 	return 0;
 }
 
@@ -191,11 +200,13 @@ static int ls_recheck_dlm_fix(struct lockspace *ls)
 
 static void ls_leave_group(struct lockspace *ls)
 {
+	struct vcs_listener *listener = ls->listener;
+
 	ls_stop(ls);
-	while (is_transient_error(vcs_unregister_listener(ls->listener)))
+	while (is_transient_error(vcs_unregister_listener(listener)))
 		ls_wait(ls, RETRY_MS);
-	vcs_listener_close(ls->listener);
-	ls->listener = NULL;
+	ls_set_listener(ls, NULL);
+	vcs_listener_close(listener);
 }
 
 /*
