@@ -5,7 +5,7 @@ import pytest
 
 from stack import gfs2
 from stack.cluster import Cluster
-from stack.corosync import CorosyncNode
+from stack.corosync import CorosyncNode, start_dlm_controld
 
 
 @pytest.mark.slow
@@ -13,9 +13,7 @@ from stack.corosync import CorosyncNode
 @pytest.mark.lab(providers=[], software=CorosyncNode.SOFTWARE)
 def test_gfs2_recovers_on_corosync_and_dlm_controld(lab):
     cluster = Cluster(lab, node_class=CorosyncNode)
-    cluster.parallel(CorosyncNode.join)
-    cluster.wait_members([1, 2, 3])
-    cluster.parallel(CorosyncNode.start_dlm_controld)
+    start_dlm_controld(cluster)
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
     filesystem.mount()

@@ -8,6 +8,7 @@ import pytest
 
 from stack import gfs2
 from stack.cluster import Cluster
+from stack.corosync import CorosyncNode, start_dlm_controld
 from stack.gfs2 import MOUNT_POINT, start_withdrawal
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
@@ -262,14 +263,15 @@ def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
     assert cluster[1].dlmd.running
 
 
-@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
-def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
+def check_disk_error_in_first_mount(cluster, start_cluster):
     """After an outage, node 1 replays the first and last journals while node 3 waits to mount.
 
     If GFS2 withdraws during that replay, it skips the last journal, but still lets node 3 mount.
     """
-    cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster, options=gfs2.RECOMMENDED_OPTIONS).start(journals=5)
+    lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, options=gfs2.RECOMMENDED_OPTIONS)
+    start_cluster(cluster)
+    filesystem.mkfs(5)
+    filesystem.mount(*cluster.nodeids)
     filesystem.unmount(2, 3, 4)
     lab.hosts[5].run(f'mkdir {MOUNT_POINT}/of5 && sync')
     filesystem.create_file_only_in_journal(1)
@@ -278,8 +280,7 @@ def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
     for host in lab.hosts.values():
         host.kill()
     lab.boot()
-    cluster.form()
-    gfs2.start_dlmd(cluster)
+    start_cluster(cluster)
 
     gfs2.expect_withdrawal(lab.hosts[1])
     lab.hosts[1].expect_exit(ignore_after='writing to journal|panic requested')
@@ -301,8 +302,27 @@ def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
             break
     lab.disk.block(1)
     lab.disk.release(1)
-    mount.result()
+    mount.result(120)
     assert filesystem.verify_synced_writes(3) == 2
+
+
+def start_vcs(cluster):
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+
+
+@pytest.mark.also(slow=['cman-kernel-dlm'])
+@pytest.mark.lab(hosts=5, portable=False)
+def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
+    """vcs-dlmd replays the journals before the stock GFS2 does. vcs_dlm has a GFS2 patch."""
+    check_disk_error_in_first_mount(Cluster(lab), start_vcs)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=5, any_manager=False, portable=False, patched=('gfs2',), providers=[],
+                 software=(*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE))
+def test_patched_gfs2_lets_no_node_mount_after_a_withdrawal_in_the_first_mount(lab):
+    check_disk_error_in_first_mount(Cluster(lab, node_class=CorosyncNode), start_dlm_controld)
 
 
 @pytest.mark.slow

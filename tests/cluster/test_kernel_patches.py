@@ -8,7 +8,7 @@ import pytest
 from lab import patched
 from stack import gfs2, san
 from stack.cluster import Cluster
-from stack.corosync import CorosyncNode
+from stack.corosync import CorosyncNode, start_dlm_controld
 from stack.debian import guide
 
 pytestmark = pytest.mark.slow
@@ -31,12 +31,6 @@ CALLBACK_TIMEOUT = 10
 FENCER_KEY, VICTIM_KEY = 1, 2
 PATH_OF_KEY = {FENCER_KEY: '/dev/sda', VICTIM_KEY: '/dev/sdb'}
 WRITE_EXCLUSIVE_REGISTRANTS_ONLY = 5
-
-
-def start_dlm_controld(cluster):
-    cluster.parallel(CorosyncNode.join)
-    cluster.wait_members(cluster.nodeids)
-    cluster.parallel(CorosyncNode.start_dlm_controld)
 
 
 def mount_gfs2_with_dlm_controld(lab, *nodeids):

@@ -65,3 +65,10 @@ class CorosyncNode(UserbridgeNode):
         local = f'/sys/kernel/config/dlm/cluster/comms/{self.nodeid}/local'
         self.lab.poll(lambda: self.host.try_run(f'exec cat {local}') == (0, '1'), 60,
                       f'dlm_controld on {self.host.name}')
+
+
+def start_dlm_controld(cluster):
+    """Form a cluster of CorosyncNodes, and start dlm_controld on each."""
+    cluster.parallel(CorosyncNode.join)
+    cluster.wait_members(cluster.nodeids)
+    cluster.parallel(CorosyncNode.start_dlm_controld)
