@@ -2,6 +2,7 @@
 """A node on which GFS2 withdraws reboots and is fenced (safety.rst, D2)."""
 
 import re
+import signal
 import struct
 
 import pytest
@@ -263,10 +264,15 @@ def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
     assert cluster[1].dlmd.running
 
 
-def check_disk_error_in_first_mount(cluster, start_cluster):
-    """After an outage, node 1 replays the first and last journals while node 3 waits to mount.
+def start_vcs(cluster):
+    cluster.form()
+    gfs2.start_dlmd(cluster)
 
-    If GFS2 withdraws during that replay, it skips the last journal, but still lets node 3 mount.
+
+def restart_with_dirty_journals(cluster, start_cluster=start_vcs):
+    """Cut the power while the first and last of five journals are dirty. Return the filesystem.
+
+    The disk array then holds one of the writes with which node 1 replays the first journal.
     """
     lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, options=gfs2.RECOMMENDED_OPTIONS)
     start_cluster(cluster)
@@ -281,12 +287,26 @@ def check_disk_error_in_first_mount(cluster, start_cluster):
         host.kill()
     lab.boot()
     start_cluster(cluster)
+    lab.disk.hold(1, directory * BLOCK, BLOCK)
+    return filesystem
 
+
+def start_first_mount(filesystem):
+    mount = filesystem.start_mount(1)
+    filesystem.lab.poll(lambda: filesystem.lab.disk.held_writes(1), 30,
+                        'the replay to reach the disk array')
+    return mount
+
+
+def check_disk_error_in_first_mount(filesystem):
+    """Node 1 loses the disk during its replay, while node 3 waits to mount.
+
+    If GFS2 withdraws during that replay, it skips the last journal, but still lets node 3 mount.
+    """
+    lab = filesystem.lab
     gfs2.expect_withdrawal(lab.hosts[1])
     lab.hosts[1].expect_exit(ignore_after='writing to journal|panic requested')
-    lab.disk.hold(1, directory * BLOCK, BLOCK)
-    filesystem.start_mount(1)
-    lab.poll(lambda: lab.disk.held_writes(1), 30, 'the replay to reach the disk array')
+    start_first_mount(filesystem)
     mount = filesystem.start_mount(3)
     # No event shows that node 3 is waiting for the first mount.
     lab.sleep(1.45)
@@ -306,23 +326,66 @@ def check_disk_error_in_first_mount(cluster, start_cluster):
     assert filesystem.verify_synced_writes(3) == 2
 
 
-def start_vcs(cluster):
-    cluster.form()
-    gfs2.start_dlmd(cluster)
-
-
 @pytest.mark.also(slow=['cman-kernel-dlm'])
 @pytest.mark.lab(hosts=5, portable=False)
 def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
     """vcs-dlmd replays the journals before the stock GFS2 does. vcs_dlm has a GFS2 patch."""
-    check_disk_error_in_first_mount(Cluster(lab), start_vcs)
+    check_disk_error_in_first_mount(restart_with_dirty_journals(Cluster(lab)))
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
+def test_disk_error_in_a_mount_behind_a_spectator_leaves_no_journal_dirty(lab):
+    """A spectator joins the lockspace first, but leaves the replay to the next mount."""
+    filesystem = restart_with_dirty_journals(Cluster(lab))
+    since = lab.cursor()
+    filesystem.start_mount(2, 'spectator')
+    filesystem.cluster[2].wait_kernel_message('Waiting for a non-spectator', since)
+    check_disk_error_in_first_mount(filesystem)
+    assert not lab.events.find('Replaying journal', source='kernel', since=since)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
+def test_first_mount_is_refused_if_its_disk_fails_during_the_replay(lab):
+    filesystem = restart_with_dirty_journals(Cluster(lab))
+    lab.hosts[1].allow('I/O error')
+    since = lab.cursor()
+    mount = start_first_mount(filesystem)
+    lab.disk.block(1)
+    lab.disk.release(1)
+    filesystem.cluster[1].wait_kernel_message('cannot mount: disk write failed', since)
+    assert mount.wait() != 0
+
+    lab.disk.unblock(1)
+    filesystem.mount(1)
+    assert filesystem.verify_synced_writes(1) == 2
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
+@pytest.mark.parametrize('fault', ['reload', 'crash'])
+def test_no_node_mounts_while_the_first_replay_is_in_flight(lab, fault):
+    filesystem = restart_with_dirty_journals(Cluster(lab))
+    start_first_mount(filesystem)
+    mount = filesystem.start_mount(3)
+    if fault == 'crash':
+        lab.hosts[1].expect_exit()
+    filesystem.cluster[1].dlmd.kill(signal.SIGKILL if fault == 'crash' else signal.SIGHUP)
+    lab.sleep(3)
+    assert mount.running
+
+    lab.disk.release(1)
+    mount.result(120)
+    assert filesystem.verify_synced_writes(3) == 2
 
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=5, any_manager=False, portable=False, patched=('gfs2',), providers=[],
                  software=(*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE))
 def test_patched_gfs2_lets_no_node_mount_after_a_withdrawal_in_the_first_mount(lab):
-    check_disk_error_in_first_mount(Cluster(lab, node_class=CorosyncNode), start_dlm_controld)
+    cluster = Cluster(lab, node_class=CorosyncNode)
+    check_disk_error_in_first_mount(restart_with_dirty_journals(cluster, start_dlm_controld))
 
 
 @pytest.mark.slow

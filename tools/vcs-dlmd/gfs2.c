@@ -102,6 +102,13 @@ bool gfs2_is_spectator(const char *cluster, const char *ls_name)
 	return gfs2_read_status(cluster, ls_name, "Spectator:") > 0;
 }
 
+bool gfs2_waits_for_journal_id(const char *cluster, const char *ls_name)
+{
+	/* A mount with lock_nolock shows "No Journal ID" even after it has checked its journal. */
+	return gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0 &&
+	       !gfs2_is_spectator(cluster, ls_name) && !gfs2_is_ready_to_replay(cluster, ls_name);
+}
+
 bool gfs2_is_writable(const char *cluster, const char *ls_name)
 {
 	return gfs2_read_status(cluster, ls_name, "Journal Live:") > 0;

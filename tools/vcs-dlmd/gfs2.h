@@ -9,6 +9,8 @@
 
 bool gfs2_exists(const char *cluster, const char *ls_name);
 bool gfs2_is_spectator(const char *cluster, const char *ls_name);
+/* Return true if a mount needs a journal, and has not been assigned one yet. */
+bool gfs2_waits_for_journal_id(const char *cluster, const char *ls_name);
 /* Return true if any node has requested a freeze, whether or not the freeze is complete. */
 bool gfs2_is_freezing(const char *cluster, const char *ls_name);
 /* Return true if fsfreeze was run on this node, and the filesystem is still frozen. */

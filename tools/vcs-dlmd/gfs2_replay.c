@@ -9,6 +9,9 @@
 #include "lib/gfs2_layout.h"
 #include "gfs2_replay.h"
 
+static const char read_error[] = "cannot read the journal";
+static const char write_error[] = "disk write failed";
+
 #define WINDOW_SIZE	(1u << 20)	/* size of a read while scanning the log */
 #define PROBE_SIZE	(1u << 16)	/* size of a read while searching for the log head */
 #define REVOKED		UINT32_MAX
@@ -176,13 +179,13 @@ static const char *find_log_head(struct replay_ctx *ctx)
 
 	ctx->nr = 0;
 	if (!find_next_log_header(ctx, 0, high, &ctx->head, &found))
-		return "cannot read the journal";
+		return read_error;
 	if (!found)
 		return "no log header found";
 	for (low = ctx->head.at + 1; low < high;) {
 		middle = low + (high - low) / 2;
 		if (!find_next_log_header(ctx, middle, high, &head, &found))
-			return "cannot read the journal";
+			return read_error;
 		if (found && head.sequence > ctx->head.sequence) {
 			ctx->head = head;
 			low = head.at + 1;
@@ -249,7 +252,7 @@ static const char *scan_blocks(struct replay_ctx *ctx, const struct scan_ops *op
 		blk = next_journal_block(ctx, blk);
 		data = get_journal_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
-			return "cannot read the journal";
+			return read_error;
 		error = ops->block(ctx, block, blk, data, is_meta, escaped);
 	}
 	return error;
@@ -275,7 +278,7 @@ static const char *scan_revokes(struct replay_ctx *ctx, const struct scan_ops *o
 		blk = next_journal_block(ctx, blk);
 		data = get_journal_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
-			return "cannot read the journal";
+			return read_error;
 		if (!layout_block_has_type(data, GFS2_METATYPE_LB))
 			break;
 		pos = sizeof(struct gfs2_meta_header);
@@ -314,7 +317,7 @@ static const char *scan_log(struct replay_ctx *ctx, const struct scan_ops *ops)
 	while (blk != ctx->head.at) {
 		data = get_journal_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
-			return "cannot read the journal";
+			return read_error;
 		if (is_valid_log_header(ctx, blk, data)) {
 			blk = next_journal_block(ctx, blk);
 			continue;
@@ -374,7 +377,7 @@ static const char *queue_block_write(struct replay_ctx *ctx, uint64_t block, uin
 		*(__be32 *)data = htobe32(GFS2_MAGIC);
 	ctx->writes[ctx->nr_writes++] = (struct disk_write){
 		.at = block * ctx->layout.block_size, .data = data };
-	return ctx->nr_writes < DISK_WRITES || flush_writes(ctx) ? NULL : "disk write failed";
+	return ctx->nr_writes < DISK_WRITES || flush_writes(ctx) ? NULL : write_error;
 }
 
 static void skip_revoke(struct replay_ctx *ctx, uint64_t block)
@@ -413,7 +416,7 @@ static const char *write_clean_log_header(struct replay_ctx *ctx, unsigned int j
 	header->lh_crc = htobe32(header_crc(header, ctx->layout.block_size));
 	return block && disk->sync(disk) &&
 	       disk->write(disk, &write, 1, ctx->layout.block_size) &&
-	       disk->sync(disk) ? NULL : "disk write failed";
+	       disk->sync(disk) ? NULL : write_error;
 }
 
 static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
@@ -433,7 +436,7 @@ static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
 	if (!error)
 		error = scan_log(ctx, &write_pass);
 	if (!error && !flush_writes(ctx))
-		error = "disk write failed";
+		error = write_error;
 	free_block_table(ctx);
 	ctx->stats.journals++;
 	return error ? error : write_clean_log_header(ctx, jid);
@@ -455,4 +458,9 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 	*stats = ctx->stats;
 	munmap(ctx, sizeof(*ctx));
 	return error;
+}
+
+bool gfs2_replay_is_disk_error(const char *error)
+{
+	return error == read_error || error == write_error;
 }

@@ -24,5 +24,7 @@ struct replay_stats {
  */
 const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 					struct replay_stats *stats);
+/* Return true if @error, a result of the function above, means that a read or write has failed. */
+bool gfs2_replay_is_disk_error(const char *error);
 
 #endif

@@ -248,7 +248,7 @@ static bool orphans_send_result(struct orphans *orphans)
 	return orphans->result_sent;
 }
 
-bool orphans_send_pending(struct orphans *orphans)
+bool orphans_send_pending(struct orphans *orphans, bool is_gfs2)
 {
 	static const struct orphans_msg excess = { .type = MSG_EXCESS_MEMBERS };
 	struct orphans_msg msg = { .type = MSG_JID_IN_USE };
@@ -260,7 +260,7 @@ bool orphans_send_pending(struct orphans *orphans)
 		return false;
 	if (!orphans->jids_requested || orphans->jid_sent)
 		return true;
-	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
+	msg.jid = is_gfs2 ? gfs2_get_jid(orphans->cluster, orphans->ls_name) : JID_NONE;
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
 	msg.ready = gfs2_is_ready_to_replay(orphans->cluster, orphans->ls_name);

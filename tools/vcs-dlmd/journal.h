@@ -129,8 +129,11 @@ bool orphans_results_are_pending(const struct orphans *orphans);
 /* Return true if all members have tried the replay, and the local retry interval has elapsed. */
 bool orphans_should_retry_replay(const struct orphans *orphans);
 void orphans_receive(struct orphans *orphans, const void *data, size_t len);
-/* Send the pending messages. Returns false if the caller must retry later. */
-bool orphans_send_pending(struct orphans *orphans);
+/*
+ * Send the pending messages. Returns false if the caller must retry later. @is_gfs2 is false if
+ * GFS2 did not create the local lockspace, which may still share its name with a peer's filesystem.
+ */
+bool orphans_send_pending(struct orphans *orphans, bool is_gfs2);
 
 /*
  * The GFS2 journal ID of each member of a lockspace.

@@ -76,7 +76,7 @@ struct lockspace {
 	enum stall stall;		/* see ls_update_replay_stall() */
 	struct journal_map journal_map;	/* only .entries needs the lock */
 
-	int rejection;			/* error code if the group rejected this node, or 0 */
+	int rejection;			/* error with which the mount must fail, or 0 */
 	bool has_joined;		/* on_start() was called, possibly before a handover */
 	struct lockspace_disk disk;
 	struct plock_sync plocks;
@@ -95,6 +95,7 @@ struct lockspace {
 	bool has_resumed;
 	/* GFS2 may skip a journal replay in this recovery; see ls_check_control_lock_loss() */
 	bool may_forget_journal;
+	bool may_mount_first;		/* see ls_may_become_first_mounter() */
 	bool will_miss_failure;		/* the DLM will not report a failed member to GFS2 */
 	enum unblock_state unblock;
 	bool wait_reported;		/* the wait cause "journals" was reported to the core */

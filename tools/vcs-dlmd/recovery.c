@@ -8,6 +8,7 @@
 #include "comms.h"
 #include "errors.h"
 #include "gfs2.h"
+#include "gfs2_replay.h"
 #include "lockspace_internal.h"
 #include "replay_monitor.h"
 #include "replay_order.h"
@@ -176,17 +177,39 @@ static void ls_run_journal_replay(struct lockspace *ls)
 }
 
 /*
+ * Replay the journals before GFS2's first mounter does (safety.rst, S8). If GFS2 withdraws during
+ * its own replay, it skips the remaining journals, but still lets the other nodes mount. For the
+ * same reason, a mount with a failing disk is refused while that is still possible. Returns false
+ * if the mount is refused.
+ */
+static bool ls_replay_for_first_mounter(struct lockspace *ls)
+{
+	ls_run_journal_replay(ls);
+	if (ls->member_list.nr_members || !gfs2_replay_is_disk_error(ls->orphans.error))
+		return true;
+	log_kmsg_error("%s: cannot mount: %s; check this node's paths to the disk", ls->name,
+		       ls->orphans.error);
+	ls->rejection = -EIO;
+	return false;
+}
+
+/*
  * Replay the orphaned journals if necessary (safety.rst, S8). Returns false while some members have
- * not yet sent their journal IDs.
+ * not yet sent their journal IDs, or if the mount is refused.
  */
 static bool ls_replay_orphan_journals(struct lockspace *ls)
 {
 	bool is_due = orphans_should_replay(&ls->orphans);
 
-	if (!is_due && ls->unblock != UNBLOCK_UNDECIDED)
+	if (!is_due && ls->unblock != UNBLOCK_UNDECIDED && !ls->may_mount_first)
 		return true;
 	if (!orphans_request_and_poll_jids(&ls->orphans))
 		return false;
+	if (ls->may_mount_first) {
+		ls->may_mount_first = false;
+		if (!ls->orphans.used)
+			return ls_replay_for_first_mounter(ls);
+	}
 	/*
 	 * If this mount is blocked and no member's GFS2 can replay the journals, the daemon must
 	 * replay them and then unblock the mount.
@@ -275,17 +298,16 @@ static void ls_check_control_lock_loss(struct lockspace *ls, const struct vcs_ch
 }
 
 /*
- * Return true if the local mount is about to be the first of its filesystem. No member can hold a
- * lock before the oldest member has started its DLM.
+ * Return true if this recovery may make the local mount the first mounter of its filesystem. That
+ * can happen when the mount joins the lockspace, and when a member departs before the mount has a
+ * journal. A spectator never becomes the first mounter.
  */
-static bool ls_is_first_mount(const struct lockspace *ls, const struct vcs_change *change)
+static bool ls_may_become_first_mounter(const struct lockspace *ls, const struct vcs_change *change)
 {
-	if (ls->member_list.nr_members)
-		return false;
-	for (size_t i = 0; i < change->nr_members; i++)
-		if (change->members[i].joined_seq < change->local->joined_seq)
-			return false;
-	return gfs2_exists(ls->cluster, ls->name);
+	size_t nr_kept = member_list_count_survivors(&ls->member_list, change);
+
+	return (!nr_kept || nr_kept < ls->member_list.nr_members) &&
+	       gfs2_waits_for_journal_id(ls->cluster, ls->name);
 }
 
 static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
@@ -307,13 +329,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 		if (member_list_jid_is_lost(&ls->member_list, change->failed[i].incarnation))
 			ls->orphans.need = REPLAY_REQUIRED;
 	ls_check_control_lock_loss(ls, change);
-	/*
-	 * If GFS2 withdraws during the first mount, it skips the remaining journals, but still lets
-	 * the other nodes mount (safety.rst, S8). A first spectator mount refuses dirty journals.
-	 */
-	if (ls->orphans.need == REPLAY_NOT_NEEDED && ls_is_first_mount(ls, change) &&
-	    !gfs2_is_spectator(ls->cluster, ls->name))
-		ls->orphans.need = REPLAY_PREFERRED;
+	ls->may_mount_first = ls_may_become_first_mounter(ls, change);
 	plock_sync_start_recovery(&ls->plocks, change);
 	journal_start_recovery(&ls->journal, change->id.seq);
 	if (ls->orphans.seen_failure && gfs2_mount_is_blocked(ls->cluster, ls->name))
@@ -541,7 +557,7 @@ bool ls_advance_recovery(struct lockspace *ls)
 	ls_thaw_glocks_if_due(ls);
 	all_sent = plock_sync_send_pending(&ls->plocks);
 	all_sent &= journal_send_pending(&ls->journal);
-	all_sent &= orphans_send_pending(&ls->orphans);
+	all_sent &= orphans_send_pending(&ls->orphans, ls->plocks.device);
 	all_sent &= ls_send_local_jid(ls);
 	ls_try_complete_recovery(ls);
 	return all_sent;

@@ -24,6 +24,9 @@ class CorosyncNode(UserbridgeNode):
     PROVIDER = 'corosync'
     SOFTWARE = (COROSYNC, initramfs.packaged_programs('dlm', 'dlm_controld'))
 
+    # The event cursor of the last join. Earlier memberships may be from before a reboot.
+    _joined_at = 0
+
     def prepare(self):
         """Do nothing: corosync joins as soon as it starts, so join() starts it."""
 
@@ -37,6 +40,7 @@ class CorosyncNode(UserbridgeNode):
                                                'token: 1000\n    token_coefficient: 0\n')
 
     def join(self):
+        self._joined_at = self.lab.cursor()
         self.start_corosync()
 
     def leave(self, force=False):
@@ -51,7 +55,7 @@ class CorosyncNode(UserbridgeNode):
                                                   self.nodeid, 'corosync', since)]
 
     def members(self):
-        views = self.views()
+        views = self.views(self._joined_at)
         return views[-1][1] if views else []
 
     def start_dlm_controld(self, protocol='tcp'):

@@ -50,6 +50,12 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 	return NULL;
 }
 
+/* Every failed replay in the model is a failed write. */
+bool gfs2_replay_is_disk_error(const char *error)
+{
+	return error;
+}
+
 bool replay_monitor_is_usable(void)
 {
 	return true;

@@ -117,6 +117,18 @@ static void test_mount_without_a_journal_does_not_wait_for_replay(void **state)
 	assert_false(gfs2_waits_for_replay("alpha", "data"));
 }
 
+static void test_spectator_and_nolock_mounts_wait_for_no_journal_id(void **state)
+{
+	fs = (struct gfs2){ .no_journal = true };
+	assert_true(gfs2_waits_for_journal_id("alpha", "data"));
+	fs = (struct gfs2){ .no_journal = true, .spectator = true };
+	assert_false(gfs2_waits_for_journal_id("alpha", "data"));
+	fs = (struct gfs2){ .no_journal = true, .checked = true };
+	assert_false(gfs2_waits_for_journal_id("alpha", "data"));
+	fs = (struct gfs2){ .no_journal = false };
+	assert_false(gfs2_waits_for_journal_id("alpha", "data"));
+}
+
 static void test_local_and_remote_withdrawals_are_recognized(void **state)
 {
 	fs = (struct gfs2){ .checked = true };
@@ -226,6 +238,7 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_gfs2_lock_state_is_derived_from_sysfs),
 		cmocka_unit_test(test_mount_without_a_journal_does_not_wait_for_replay),
+		cmocka_unit_test(test_spectator_and_nolock_mounts_wait_for_no_journal_id),
 		cmocka_unit_test(test_local_and_remote_withdrawals_are_recognized),
 		cmocka_unit_test(test_withdrawal_during_the_replay_of_a_mount_needs_a_fence),
 		cmocka_unit_test(test_unreadable_sysfs_file_is_logged_with_its_path),

@@ -108,6 +108,18 @@ void __wrap_orphans_replay(struct orphans *orphans)
 	replayed_orphans = true;
 }
 
+static bool waits_for_journal_id, replay_has_disk_error;
+
+bool __wrap_gfs2_waits_for_journal_id(const char *name, const char *ls)
+{
+	return waits_for_journal_id;
+}
+
+bool __wrap_gfs2_replay_is_disk_error(const char *error)
+{
+	return replay_has_disk_error;
+}
+
 static unsigned int nr_passes;
 static jmp_buf end_of_pass;
 
@@ -419,6 +431,58 @@ static void test_replay_is_no_longer_required_after_it_has_succeeded(void **stat
 	ls->orphans.result = REPLAY_SUCCEEDED;
 	ls_try_start_dlm(ls);
 	assert_int_equal(ls->orphans.need, REPLAY_NOT_NEEDED);
+}
+
+/*
+ * vcs-dlmd replays the journals whenever its mount could become GFS2's first mounter (safety.rst,
+ * S8). It must not delay a filesystem that is already mounted elsewhere.
+ */
+static void test_journals_are_replayed_for_a_possible_first_mounter(void **state)
+{
+	static const struct vcs_group_member members[] = { { .nodeid = 1 }, { .nodeid = 2 } };
+	static const struct {
+		const char *name;
+		size_t nr_before, nr_after;
+		bool has_journal, peer_has_journal, disk_error, replays, refuses;
+	} cases[] = {
+		{ "only mount", 0, 1, .replays = true },
+		{ "peer has no journal", 0, 2, .replays = true },
+		{ "peer has a journal", 0, 2, .peer_has_journal = true },
+		{ "peer departs", 2, 1, .replays = true },
+		{ "peer departs after the mount", 2, 1, .has_journal = true },
+		{ "peer joins", 1, 2, .replays = false },
+		{ "disk error", 0, 1, .disk_error = true, .replays = true, .refuses = true },
+		{ "disk error after the DLM's start", 2, 1, .disk_error = true, .replays = true },
+	}, *c;
+
+	for (c = cases; c < cases + ARRAY_SIZE(cases); c++) {
+		const struct vcs_change change = {
+			.members = members, .nr_members = c->nr_after, .local = members,
+			.left = members, .failed = members,
+		};
+		struct lockspace *ls = ls_alloc();
+		bool continues;
+
+		ls->member_list = (struct member_list){
+			.members = { members[0], members[1] }, .nr_members = c->nr_before,
+		};
+		waits_for_journal_id = !c->has_journal;
+		on_start(NULL, &change, ls);
+		waits_for_journal_id = false;
+		replayed_orphans = false;
+		replay_has_disk_error = c->disk_error;
+
+		ls_replay_orphan_journals(ls);
+		if (replayed_orphans)
+			fail_msg("%s: replayed before all journal IDs had arrived", c->name);
+		ls->orphans.nr_unreported = 0;
+		ls->orphans.used = c->peer_has_journal;
+		continues = ls_replay_orphan_journals(ls);
+		if (replayed_orphans != c->replays || continues == c->refuses ||
+		    ls->rejection != (c->refuses ? -EIO : 0))
+			fail_msg("%s: wrong decision", c->name);
+	}
+	replayed_orphans = false;
 }
 
 static const struct vcs_group_member failed_member = { .nodeid = 2, .incarnation = 7 };
@@ -899,6 +963,7 @@ int main(void)
 		cmocka_unit_test(test_sole_survivor_needs_no_replay_by_a_peer),
 		cmocka_unit_test(test_sole_survivor_still_waits_for_a_required_replay),
 		cmocka_unit_test(test_replay_is_no_longer_required_after_it_has_succeeded),
+		cmocka_unit_test(test_journals_are_replayed_for_a_possible_first_mounter),
 		cmocka_unit_test(test_only_lvm_recovers_while_failed_address_is_in_use),
 		cmocka_unit_test(test_replay_stays_required_while_failed_address_is_in_use),
 		cmocka_unit_test(test_wait_for_peer_replay_continues_after_address_release),

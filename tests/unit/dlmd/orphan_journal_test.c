@@ -85,7 +85,7 @@ static void deliver_jid_report(int number)
 	journal = number;
 	orphans.jid_sent = false;
 	orphans.jids_requested = true;
-	assert_true(orphans_send_pending(&orphans));
+	assert_true(orphans_send_pending(&orphans, true));
 	orphans_receive(&orphans, sent, sent_len);
 }
 
@@ -124,11 +124,24 @@ static void test_gfs2_can_replay_if_any_member_reports_ready(void **state)
 	assert_true(orphans.ready);
 }
 
+/* Another user of the DLM may have given its lockspace the name of a peer's filesystem. */
+static void test_lockspace_without_gfs2_reports_no_journal(void **state)
+{
+	journal = JID_UNKNOWN;
+	orphans.jids_requested = true;
+	if (setjmp(fatal_jump))
+		fail_msg("the daemon exited");
+	assert_true(orphans_send_pending(&orphans, false));
+	orphans_receive(&orphans, sent, sent_len);
+	assert_int_equal(orphans.nr_unreported, MEMBERS - 1);
+	assert_int_equal(orphans.used, 0);
+}
+
 /* Delivers the pending message of @from to both members. */
 static void deliver_pending_message(struct orphans *from, struct orphans *other)
 {
 	sent_len = 0;
-	assert_true(orphans_send_pending(from));
+	assert_true(orphans_send_pending(from, true));
 	assert_true(sent_len);
 	orphans_receive(from, sent, sent_len);
 	orphans_receive(other, sent, sent_len);
@@ -308,7 +321,7 @@ static bool reports_excess_members(size_t nr_members)
 
 	sent_len = 0;
 	orphans_start_recovery(&orphans, &change);
-	assert_true(orphans_send_pending(&orphans));
+	assert_true(orphans_send_pending(&orphans, true));
 	orphans_receive(&orphans, sent, sent_len);
 	return orphans.excess_members;
 }
@@ -362,6 +375,7 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_replay_waits_for_journal_ids_of_all_members, setup),
 		cmocka_unit_test_setup(test_gfs2_can_replay_if_any_member_reports_ready, setup),
+		cmocka_unit_test_setup(test_lockspace_without_gfs2_reports_no_journal, setup),
 		cmocka_unit_test_setup(test_failed_replay_is_repeated_by_a_peer, setup),
 		cmocka_unit_test_setup(test_failed_replay_waits_for_all_results, setup),
 		cmocka_unit_test_setup(test_next_recovery_discards_replay_success, setup),
