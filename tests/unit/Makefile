@@ -138,7 +138,8 @@ $(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
 
 $(unit)/guestd/claim_test: mocked += direct_io_query
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \
-	virDomainMigrateToURI3 virGetLastErrorCode shared_mounts_find fsync fopen glob \
+	virDomainMigrateToURI3 virGetLastError virGetLastErrorCode shared_mounts_find \
+	fsync fopen glob \
 	dlmd_socket_open store_read_file
 $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mounts_find \
 	guestd_hook_request node_name_read

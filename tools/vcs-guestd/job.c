@@ -19,6 +19,7 @@
 #define URI_SIZE		256
 #define HOST_RESERVE_DIVISOR	10	/* 1/10 of the memory is reserved for the host */
 #define DRY_RUN_SCHEME		"vcs-dry-run"
+#define DRY_RUN_ATTEMPTS	8	/* see migration_error_may_be_masked() */
 /* The XML namespace of the element that JOB_PAUSE adds to the metadata of the running domain. */
 #define PAUSE_MARK_URI		"urn:vcs:guestd:paused"
 
@@ -586,6 +587,19 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 }
 
 /*
+ * After a failed migration, libvirtd closes its connection to the target. In libvirt 9.0, an end of
+ * file during that close replaces the original error. On a busy host, this affects about one in
+ * four failed migrations over ssh.
+ */
+static bool migration_error_may_be_masked(void)
+{
+	const virError *error = virGetLastError();
+
+	return error && error->code == VIR_ERR_SYSTEM_ERROR && error->domain == VIR_FROM_RPC &&
+	       error->int1 == EIO;
+}
+
+/*
  * Tests whether the guest can migrate. libvirt has no dry run, so request a migration with an
  * unknown URI scheme. libvirt rejects the scheme only after all other checks have passed.
  */
@@ -595,7 +609,9 @@ static bool job_check_migration(struct worker *w)
 		return virDomainHasManagedSaveImage(w->domain, 0) != 1 ||
 		       set_error(w->error,
 				 "its managed save image cannot migrate and would be discarded: start the guest first");
-	migrate_domain(w, DRY_RUN_SCHEME);
+	for (unsigned int i = 0; i < DRY_RUN_ATTEMPTS; i++)
+		if (migrate_domain(w, DRY_RUN_SCHEME) || !migration_error_may_be_masked())
+			break;
 	if (virGetLastErrorCode() == VIR_ERR_ARGUMENT_UNSUPPORTED)
 		*w->error = '\0';
 	return !*w->error;

@@ -64,6 +64,8 @@ static const char *live_disks;	/* the disks that QEMU has open; NULL: use the te
 static bool withdrawn, local_locks;
 static char dlmd_reply[256];
 static int sync_error, migration_error;
+/* The first @nr_masked_errors migrations fail with an end of file, in place of @migration_error. */
+static unsigned int nr_migrations, nr_masked_errors;
 static virConnectPtr libvirt;
 static virDomainPtr domain;
 static struct job_context ctx;
@@ -102,12 +104,26 @@ int __wrap_virDomainMigrateToURI3(virDomainPtr domain, const char *uri,
 				  virTypedParameterPtr data, unsigned int nr, unsigned int flags)
 {
 	assert_null(strstr(data->value.s, "tcp:"));
+	nr_migrations++;
 	return -1;
+}
+
+virErrorPtr __wrap_virGetLastError(void)
+{
+	static virError error;
+
+	if (nr_migrations && nr_migrations <= nr_masked_errors)
+		error = (virError){
+			.code = VIR_ERR_SYSTEM_ERROR, .domain = VIR_FROM_RPC, .int1 = EIO,
+		};
+	else
+		error = (virError){ .code = migration_error ?: __real_virGetLastErrorCode() };
+	return &error;
 }
 
 int __wrap_virGetLastErrorCode(void)
 {
-	return migration_error ?: __real_virGetLastErrorCode();
+	return __wrap_virGetLastError()->code;
 }
 
 void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
@@ -1097,6 +1113,18 @@ static void migration_check_detects_unmigratable_guest(void **state)
 	assert_non_null(strstr(run_job(JOB_CHECK_MIGRATION)->error, "managed save image"));
 }
 
+static void migration_check_is_repeated_if_libvirt_loses_the_result(void **state)
+{
+	define_and_save_guest();
+	assert_false(virDomainCreate(domain));
+	migration_error = VIR_ERR_ARGUMENT_UNSUPPORTED;
+	nr_masked_errors = 2;
+	assert_string_equal(run_job(JOB_CHECK_MIGRATION)->error, "");
+	assert_int_equal(nr_migrations, 3);
+	nr_masked_errors = UINT_MAX;
+	assert_non_null(strstr(run_job(JOB_CHECK_MIGRATION)->error, "cannot migrate"));
+}
+
 /* Creates a second managed guest with @disks, by saving "web" and renaming its guest file. */
 static void add_other_guest(const char *disks)
 {
@@ -1149,6 +1177,8 @@ static int set_up(void **state)
 	failing_sync = 0;
 	sync_error = ENOSPC;
 	migration_error = 0;
+	nr_migrations = 0;
+	nr_masked_errors = 0;
 	nr_filesystems = 1;
 	withdrawn = false;
 	local_locks = false;
@@ -1227,6 +1257,7 @@ int main(void)
 		TEST(firmware_state_is_found_where_libvirt_keeps_it),
 		TEST(gfs2_withdrawal_affects_only_guests_with_disks_on_it),
 		TEST(migration_check_detects_unmigratable_guest),
+		TEST(migration_check_is_repeated_if_libvirt_loses_the_result),
 		TEST(guest_sharing_a_writable_image_is_refused),
 		TEST(unmanaged_guest_on_gfs2_is_reported),
 	};
