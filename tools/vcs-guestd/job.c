@@ -588,8 +588,8 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 
 /*
  * After a failed migration, libvirtd closes its connection to the target. In libvirt 9.0, an end of
- * file during that close replaces the original error. On a busy host, this affects about one in
- * four failed migrations over ssh.
+ * file during that close replaces the original error. On a busy host, this affected 3 of 14
+ * failed migrations over ssh.
  */
 static bool migration_error_may_be_masked(void)
 {
