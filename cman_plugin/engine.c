@@ -5,7 +5,7 @@
  * Events come from the tick and from received packets, in softirq context, and from the provider
  * ops, in process context. The state machine handles one event at a time under engine->lock. Before
  * the lock is dropped, actions for the core are appended to a queue that one work item drains
- * (upcall.c), and packets are appended to the transmit queue (send.c). The packets are sent after
+ * (deliver.c), and packets are appended to the transmit queue (send.c). The packets are sent after
  * unlocking. The lock order is send_lock, engine->lock, then the locks of the skb queues.
  *
  * Progress does not depend on memory allocation. A packet for which no buffer is available is
@@ -100,7 +100,7 @@ static void engine_run_state_machine_locked(struct cman_engine *engine, struct c
 		cman_links_tick_locked(engine, queue_log_locked);
 	}
 	if (!kfifo_is_empty(&engine->queue) || engine->broken)
-		queue_work(engine->wq, &engine->upcalls);
+		queue_work(engine->wq, &engine->deliver_work);
 }
 
 /* Pass @event to the state machine. If the engine has stopped, drop @event and return false. */

@@ -19,9 +19,9 @@
 #include "proto/reconfig.h"
 #include "proto/sm.h"
 #include "proto/text.h"
+#include "deliver.h"
 #include "engine.h"
 #include "nodelist.h"
-#include "upcall.h"
 
 #define LEAVE_TIMEOUT_MS	1800
 
@@ -174,7 +174,7 @@ static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 	spin_lock_init(&engine->mismatches.lock);
 	get_random_bytes(&engine->probe_key, sizeof(engine->probe_key));
 	skb_queue_head_init(&engine->outgoing);
-	INIT_WORK(&engine->upcalls, cman_upcalls_workfn);
+	INIT_WORK(&engine->deliver_work, cman_deliver_workfn);
 	INIT_WORK(&engine->maintenance, engine_maintenance_workfn);
 	init_completion(&engine->left);
 	engine->transport.receive = cman_engine_receive;
@@ -193,8 +193,8 @@ free_engine:
 
 /*
  * Open the sockets and start the protocol. Events are accepted only after the last step that can
- * fail, so a failed start causes no upcalls. The caller must call cman_engine_stop() even if this
- * function fails.
+ * fail, so a failed start delivers nothing to the core. The caller must call cman_engine_stop()
+ * even if this function fails.
  */
 static int cman_engine_start(struct cman_engine *engine, const struct cman_join_opts *opts)
 {
@@ -220,7 +220,10 @@ static int cman_engine_start(struct cman_engine *engine, const struct cman_join_
 	return 0;
 }
 
-/* Stop all events, packets and upcalls. The caller must not hold a lock that an upcall takes. */
+/*
+ * Stop all events, packets and calls into the core. The caller must not hold a lock that such a
+ * call takes.
+ */
 static void cman_engine_stop(struct cman_engine *engine)
 {
 	spin_lock_bh(&engine->lock);
@@ -228,7 +231,7 @@ static void cman_engine_stop(struct cman_engine *engine)
 	spin_unlock_bh(&engine->lock);
 	if (engine->ticking)
 		cman_ticker_del(&engine->ticker);
-	cancel_work_sync(&engine->upcalls);
+	cancel_work_sync(&engine->deliver_work);
 	cancel_work_sync(&engine->maintenance);
 
 	/*

@@ -82,7 +82,7 @@ struct vcs_nodelist_blob {
  *          -ESTALE.
  *
  * All three are required. They are called in process context between join() and leave(), with a
- * core lock held, and must not make upcalls.
+ * core lock held, and must not call into the core.
  */
 struct vcs_nodelist_ops {
 	void (*get)(struct vcs_cluster *cluster, struct vcs_nodelist *nodelist);

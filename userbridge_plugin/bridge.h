@@ -4,9 +4,9 @@
  *
  *	bridges_lock	 protects the list of bridges (bridge.c)
  *	bridge.cmd_lock	 serializes the daemon's commands and the handling of a lost daemon.
- *			 Held across upcalls into the core, so provider ops must not take it.
- *			 The exception is leave(), during which the core rejects all upcalls.
- *	bridge.lock	 protects the state; held briefly and never across an upcall
+ *			 Held across calls into the core, so provider ops must not take it.
+ *			 The exception is leave(), during which the core rejects all such calls.
+ *	bridge.lock	 protects the state; held briefly, never while reporting to the core
  *
  * bridges_lock is never held while cmd_lock is being taken. The core's cluster.lock nests inside
  * cmd_lock and bridge.lock.

@@ -7,7 +7,7 @@
  * validates the contents of views.
  *
  * Locking: all commands except GET run under bridge->cmd_lock. bridge->lock is taken to access the
- * state, and is never held across an upcall into the core.
+ * state, and is never held while reporting to the core.
  */
 #include <linux/mm.h>
 #include <linux/random.h>

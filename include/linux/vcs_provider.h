@@ -2,9 +2,10 @@
 /*
  * Virtual Cluster Switch: the API for membership providers.
  *
- * A provider never interacts with consumers directly. It implements struct vcs_provider_ops and
- * reports to the core through the upcalls below. Unless stated otherwise, a provider may call these
- * functions for a cluster from the moment its join() is called until its leave() returns.
+ * A provider never interacts with consumers directly. It implements the provider operations in
+ * struct vcs_provider_ops, which the core calls. It reports to the core through provider calls:
+ * calls from the provider into the core, declared below. Unless stated otherwise, a provider may
+ * make these calls for a cluster from the moment its join() is called until its leave() returns.
  */
 #ifndef _LINUX_VCS_PROVIDER_H
 #define _LINUX_VCS_PROVIDER_H
@@ -124,15 +125,15 @@ enum vcs_leave_how {
  * @join: Required. Start joining and return immediately. Report success by publishing a view that
  *        contains the local node, or failure with vcs_join_failed(). Return 0, -EINVAL (bad option;
  *        describe it with vcs_join_failed() first), -ENOMEM, -EADDRINUSE or a socket error; a
- *        positive value is treated as -EPROTO. Upcalls are allowed before this op returns, but not
- *        after it has returned an error. If this op returns an error, the core tears down the
- *        cluster on this node. If a view was already published and stateful listeners are
+ *        positive value is treated as -EPROTO. Provider calls are allowed before this op returns,
+ *        but not after it has returned an error. If this op returns an error, the core tears down
+ *        the cluster on this node. If a view was already published and stateful listeners are
  *        registered, this node is also evicted. No core lock is held.
- * @leave: Required. Wait for running upcalls to return, and free what @join allocated; no upcall
- *         may follow. Must return within two seconds. If a clean leave is not acknowledged by then,
- *         call vcs_report_unacked_leave(). Called exactly once per successful @join, with no core
- *         lock held, on a WQ_MEM_RECLAIM workqueue; any workqueue that this op flushes must also be
- *         WQ_MEM_RECLAIM.
+ * @leave: Required. Wait for running provider calls to return, and free what @join allocated; no
+ *         provider call may follow. Must return within two seconds. If a clean leave is not
+ *         acknowledged by then, call vcs_report_unacked_leave(). Called exactly once per successful
+ *         @join, with no core lock held, on a WQ_MEM_RECLAIM workqueue; any workqueue that this op
+ *         flushes must also be WQ_MEM_RECLAIM.
  * @submit: Required with VCS_FEATURE_AGREED_MSGS. Copy @data and deliver it in the agreed order to
  *          every member, including the local node, with vcs_deliver_msg(). Accept any @len up
  *          to VCS_MSG_MAX; if this op returns -EMSGSIZE, the core evicts this node. Return 0,
@@ -151,7 +152,7 @@ enum vcs_leave_how {
  *        May sleep, but only briefly, because @leave has to wait for this op.
  *
  * All ops are called in process context. @confirm_off is called with a core lock held, and must not
- * make upcalls.
+ * call into the core.
  */
 struct vcs_provider_ops {
 	int (*join)(struct vcs_cluster *cluster,
@@ -232,8 +233,8 @@ int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid);
  * @cluster: the provider's cluster
  * @ms: time from the failure of a node until the other members suspect it, in milliseconds
  *
- * Call this from join(), before the first upcall. If the detection time is unknown, a fence method
- * cannot rely on vcs_fence_renew_lease(), so vcs_reserve does not use a watchdog. Call this
+ * Call this from join(), before the first provider call. If the detection time is unknown, a fence
+ * method cannot rely on vcs_fence_renew_lease(), so vcs_reserve does not use a watchdog. Call this
  * function again if the time changes. The new value is shown to administrators, but fence methods
  * keep the value that was set when unfencing began.
  *
@@ -244,7 +245,7 @@ void vcs_set_detection_time(struct vcs_cluster *cluster, u32 ms);
 /**
  * vcs_set_provider_data() - attach the provider's private data to a cluster
  * @cluster: the cluster being joined
- * @data: private data; set it in join(), before the first upcall
+ * @data: private data; set it in join(), before the first provider call
  *
  * Context: Any context.
  */
@@ -259,7 +260,7 @@ void vcs_set_provider_data(struct vcs_cluster *cluster, void *data);
  */
 void *vcs_provider_data(const struct vcs_cluster *cluster);
 
-/* Upcalls: calls from the provider into the core */
+/* Provider calls */
 
 /**
  * vcs_publish_view() - publish a decided view, waiting for memory if necessary

@@ -53,7 +53,7 @@ def assert_scenario_fails(lab, scenario, message):
     with pytest.raises(CheckFailed, match=message):
         scenario(lab)
     # The other nodes may have logged the same provider fault. Any other kernel warning is a bug.
-    expected = f'{conformance.ORDER_VIOLATION}|{conformance.REJECTED_UPCALL}'
+    expected = f'{conformance.ORDER_VIOLATION}|{conformance.REJECTED_CALL}'
     try:
         lab.check_kernel_logs()
     except CheckFailed as failure:

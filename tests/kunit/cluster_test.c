@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the life cycle of a cluster: successful and failed joins, provider upcalls, and leaving. */
+/* Tests the life cycle of a cluster: successful and failed joins, provider calls, and leaving. */
 #include <linux/delay.h>
 #include <linux/jiffies.h>
 #include <linux/kmsg_dump.h>
@@ -205,7 +205,7 @@ static void rejoin_waits_until_old_incarnation_is_fenced_test(struct kunit *test
 	fake_end_cluster(test, cluster);
 }
 
-static void upcalls_fail_after_clean_leave_test(struct kunit *test)
+static void provider_calls_fail_after_clean_leave_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_view_update update = { .nr_members = 1 };
@@ -245,8 +245,8 @@ static void expect_refusal_logged(struct kunit *test, struct vcs_cluster *cluste
 	fake_expect_log(test, cluster, VCS_LOG_REFUSED, text);
 }
 
-/* An upcall in the wrong state is refused and logged, and changes nothing. */
-static void upcall_in_wrong_state_is_refused_test(struct kunit *test)
+/* A provider call in the wrong state is refused and logged, and changes nothing. */
+static void provider_call_in_wrong_state_is_refused_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
@@ -299,7 +299,7 @@ static void upcall_in_wrong_state_is_refused_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-static void message_upcalls_need_agreed_msg_feature_test(struct kunit *test)
+static void message_calls_need_agreed_msg_feature_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -315,7 +315,7 @@ static void message_upcalls_need_agreed_msg_feature_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-static void upcall_with_invalid_arguments_is_refused_test(struct kunit *test)
+static void provider_call_with_invalid_arguments_is_refused_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_uuid other = { .id = { 1 } };
@@ -501,11 +501,11 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(async_join_failure_sets_error_and_reason_test),
 	KUNIT_CASE(membership_events_reach_kernel_log_test),
 	KUNIT_CASE(rejoin_waits_until_old_incarnation_is_fenced_test),
-	KUNIT_CASE(upcalls_fail_after_clean_leave_test),
+	KUNIT_CASE(provider_calls_fail_after_clean_leave_test),
 	KUNIT_CASE(evicted_node_without_listeners_leaves_test),
-	KUNIT_CASE(upcall_in_wrong_state_is_refused_test),
-	KUNIT_CASE(message_upcalls_need_agreed_msg_feature_test),
-	KUNIT_CASE(upcall_with_invalid_arguments_is_refused_test),
+	KUNIT_CASE(provider_call_in_wrong_state_is_refused_test),
+	KUNIT_CASE(message_calls_need_agreed_msg_feature_test),
+	KUNIT_CASE(provider_call_with_invalid_arguments_is_refused_test),
 	KUNIT_CASE(departed_incarnation_cannot_rejoin_test),
 	KUNIT_CASE(mass_departure_records_every_incarnation_test),
 	KUNIT_CASE(absent_node_is_not_recorded_as_departed_test),

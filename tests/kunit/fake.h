@@ -38,7 +38,7 @@ struct fake {
 
 	int join_error;
 	unsigned int join_ms;		/* duration of join() */
-	struct completion *hold_join;	/* blocks join(); upcalls are allowed meanwhile */
+	struct completion *hold_join;	/* blocks join(); provider calls are allowed meanwhile */
 	bool deliver_twice;
 	int submit_error;
 	bool hold_msgs;			/* queue submitted messages, do not deliver them */

@@ -90,7 +90,7 @@ static void fence_confirm_fails_on_evicted_node_test(struct kunit *test)
 	EXPECT_UNTIL(world, world_is_synced(world));
 	world_crash(world, 2);
 	mutex_lock(&cluster->lock);
-	cluster->upcalls_closed = true;
+	cluster->provider_calls_closed = true;
 	cluster->leaving = true;
 	cluster->state = VCS_CLUSTER_EVICTED;
 	err = vcs_fence_confirm_locked(cluster, 3, NULL);

@@ -3,9 +3,9 @@
  * GET_NODELIST, SET_NODELIST and NODELIST_STORED. The provider owns the nodelist. The core only
  * adds a check for pending fences, because the provider has no access to the fence list.
  *
- * Locking: the provider is called under cluster.lock, and only while upcalls_closed is false.
- * Teardown sets that flag under the same lock before it calls leave(), so these calls cannot race
- * with leave().
+ * Locking: the provider is called under cluster.lock, and only while provider_calls_closed is
+ * false. Teardown sets that flag under the same lock before it calls leave(), so these calls cannot
+ * race with leave().
  */
 #include <linux/mm.h>
 #include <linux/nospec.h>
@@ -149,7 +149,7 @@ static struct vcs_cluster *cluster_get_and_lock(struct genl_info *info)
 	if (IS_ERR(cluster))
 		return cluster;
 	mutex_lock(&cluster->lock);
-	if (!cluster->provider_joined || cluster->upcalls_closed)
+	if (!cluster->provider_joined || cluster->provider_calls_closed)
 		err = -ENOTCONN;
 	else if (!cluster->provider->nodelist_ops)
 		err = -EOPNOTSUPP;

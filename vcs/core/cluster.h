@@ -9,8 +9,8 @@
  * notify.lock, log.lock and the locks that are private to a file are innermost.
  *
  * No lock is held across a provider's join(), leave() or submit(), a fence method or a listener
- * callback. Upcalls take cluster.lock. Readers of the view take no lock. User space is notified
- * from a work item, which sends and prints without holding these locks.
+ * callback. Provider calls take cluster.lock. Readers of the view take no lock. User space is
+ * notified from a work item, which sends and prints without holding these locks.
  *
  * Lifetime: a cluster object is reference counted. Until it reaches VCS_CLUSTER_LEFT, it is on its
  * namespace's list and has a kobject. Once this node has left the cluster, the object moves to the
@@ -140,7 +140,7 @@ struct vcs_cluster {
 	const char *self_evict_reason;	/* why this node must evict itself, or NULL */
 	bool leave_deferred;		/* leave waits for a state transfer or GROUP_LEAVE */
 	bool leaving;			/* teardown has begun; new listeners are rejected */
-	bool upcalls_closed;		/* set during teardown to reject provider upcalls */
+	bool provider_calls_closed;	/* set during teardown to reject provider calls */
 	atomic_t reboot_waiting;	/* the reboot notifier is waiting for the teardown */
 
 	/* Fields used by admin/ */

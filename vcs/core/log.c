@@ -46,15 +46,15 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
 }
 EXPORT_SYMBOL_GPL(vcs_log);
 
-int vcs_log_rejected_upcall(struct vcs_cluster *cluster, const char *upcall,
-			    const char *reason, int err)
+int vcs_log_rejected_call(struct vcs_cluster *cluster, const char *call,
+			  const char *reason, int err)
 {
-	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s: %s (%d)", upcall, reason, err);
+	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s: %s (%d)", call, reason, err);
 	return err;
 }
 
-void vcs_log_rejected_void_upcall(struct vcs_cluster *cluster, const char *func,
-				  const char *reason, int err)
+void vcs_log_rejected_void_call(struct vcs_cluster *cluster, const char *func,
+				const char *reason, int err)
 {
 	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s(): %s (%d)", func, reason, err);
 }

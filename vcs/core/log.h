@@ -42,12 +42,12 @@ struct vcs_log_ring {
 	struct vcs_log_entry entries[VCS_LOG_CATEGORIES * VCS_LOG_ENTRIES];
 };
 
-/* Logs that the core rejected the provider's call of @upcall, and returns @err. */
-int vcs_log_rejected_upcall(struct vcs_cluster *cluster, const char *upcall,
-			    const char *reason, int err);
-/* Logs the rejection of an upcall whose return type is void. @func is the upcall's __func__. */
-void vcs_log_rejected_void_upcall(struct vcs_cluster *cluster, const char *func,
-				  const char *reason, int err);
+/* Logs that the core rejected the provider call named @call, and returns @err. */
+int vcs_log_rejected_call(struct vcs_cluster *cluster, const char *call,
+			  const char *reason, int err);
+/* Logs the rejection of a provider call that returns void. @func is that function's __func__. */
+void vcs_log_rejected_void_call(struct vcs_cluster *cluster, const char *func,
+				const char *reason, int err);
 
 /* log_ring.c */
 int vcs_log_setup(struct vcs_cluster *cluster);

@@ -155,7 +155,7 @@ static void prequorum_notify_provider(struct vcs_fence_job *job)
 
 	mutex_lock(&cluster->lock);
 	provider = cluster->provider;
-	reply_pending = pq->reply_pending && !cluster->upcalls_closed;
+	reply_pending = pq->reply_pending && !cluster->provider_calls_closed;
 	pq->reply_pending = false;
 	result = pq->reply;
 	cookie = pq->cookie;
@@ -401,22 +401,22 @@ static int prequorum_validate_request_locked(struct vcs_cluster *cluster, u32 no
 	const struct vcs_member *m = find_member(cluster, nodeid);
 
 	lockdep_assert_held(&cluster->lock);
-	if (cluster->upcalls_closed || cluster->leave_deferred ||
+	if (cluster->provider_calls_closed || cluster->leave_deferred ||
 	    cluster->fences->stopped)
 		return -ESHUTDOWN;
 	if (!cluster->provider ||
 	    !(cluster->provider->features & VCS_FEATURE_PREQUORUM_FENCE))
-		return vcs_log_rejected_upcall(cluster, "fence",
-					       "provider lacks the pre-quorum-fence feature",
-					       -EOPNOTSUPP);
+		return vcs_log_rejected_call(cluster, "fence",
+					     "provider lacks the pre-quorum-fence feature",
+					     -EOPNOTSUPP);
 	if (!vcs_current_view_locked(cluster))
-		return vcs_log_rejected_upcall(cluster, "fence", "no view has been published yet",
-					       -ENOENT);
+		return vcs_log_rejected_call(cluster, "fence", "no view has been published yet",
+					     -ENOENT);
 	if (!nodeid || nodeid == cluster->local_nodeid)
-		return vcs_log_rejected_upcall(cluster, "fence",
-					       "the target is the local node or has ID 0", -EINVAL);
+		return vcs_log_rejected_call(cluster, "fence",
+					     "the target is the local node or has ID 0", -EINVAL);
 	if (incarnation && (!m || m->incarnation != incarnation))
-		return vcs_log_rejected_upcall(cluster, "fence", "target is not a member", -ENOENT);
+		return vcs_log_rejected_call(cluster, "fence", "target is not a member", -ENOENT);
 	return 0;
 }
 

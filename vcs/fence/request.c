@@ -156,7 +156,7 @@ static bool fence_request_is_queued_locked(struct vcs_fencing *fencing, u32 node
 
 static int check_can_request_fence_locked(struct vcs_cluster *cluster)
 {
-	if (cluster->upcalls_closed || cluster->fences->stopped ||
+	if (cluster->provider_calls_closed || cluster->fences->stopped ||
 	    cluster->state == VCS_CLUSTER_LEAVING ||
 	    cluster->state == VCS_CLUSTER_LEFT)
 		return -ESHUTDOWN;
@@ -279,7 +279,7 @@ int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 	u32 nr;
 
 	lockdep_assert_held(&cluster->lock);
-	if (cluster->upcalls_closed || fencing->stopped)
+	if (cluster->provider_calls_closed || fencing->stopped)
 		return -ENOTCONN;
 	if (cluster->state == VCS_CLUSTER_JOINING)
 		return confirm_powered_off_while_joining_locked(cluster, nodeid);

@@ -87,7 +87,8 @@ static bool disk_list_is_outdated(struct vcs_cluster *cluster)
 	bool outdated;
 
 	mutex_lock(&cluster->lock);
-	if (cluster->provider_joined && !cluster->upcalls_closed && cluster->provider->nodelist_ops)
+	if (cluster->provider_joined && !cluster->provider_calls_closed &&
+	    cluster->provider->nodelist_ops)
 		cluster->provider->nodelist_ops->get(cluster, nodelist);
 	outdated = unfencing->next_disks || unfencing->disks_version != nodelist->config_version;
 	mutex_unlock(&cluster->lock);

@@ -2,8 +2,8 @@
 /*
  * Cluster teardown: clean leave, forced leave, failed join, eviction and namespace exit.
  *
- * All these cases take the same path. vcs_cluster_begin_teardown_locked() blocks upcalls and new
- * listeners, atomically with the check for stateful listeners. leave_work then shuts down the
+ * All these cases take the same path. vcs_cluster_begin_teardown_locked() blocks provider calls and
+ * new listeners, atomically with the check for stateful listeners. leave_work then shuts down the
  * subsystems, calls the provider's leave() and releases the provider. Once no stateful listener
  * remains, the cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from
  * sysfs. If there are stateful listeners, the provider leaves without waiting for them, so that the
@@ -156,7 +156,7 @@ void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
 		return;
 	cluster->leaving = true;
 	complete(&cluster->leave_ready);
-	cluster->upcalls_closed = true;
+	cluster->provider_calls_closed = true;
 	/*
 	 * If the other members must recover this node's state, make the leave look like a failure,
 	 * so that they fence this node (safety.rst, G6).

@@ -27,7 +27,7 @@ void vcs_leave_setup(struct vcs_cluster *cluster);
 int vcs_cluster_leave(struct vcs_cluster *cluster, bool force);
 
 /*
- * Begins teardown: rejects further upcalls and new listeners, and queues leave_work, which
+ * Begins teardown: rejects further provider calls and new listeners, and queues leave_work, which
  * completes the teardown. If there are stateful listeners, they are evicted and the other members
  * see this node fail, regardless of @how. Otherwise the state becomes LEAVING. Does nothing if
  * teardown has already begun.

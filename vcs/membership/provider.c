@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Upcalls from the provider, except for those about quorum (state.c). Each upcall is validated
- * against the core's state. An invalid upcall is rejected and logged, and changes nothing.
+ * Calls from the provider into the core, except for those about quorum (state.c). Each call is
+ * validated against the core's state. An invalid call is rejected and logged, and changes nothing.
  *
- * Locking: every upcall takes cluster.lock, so the upcalls of a cluster are serialized, and none is
- * accepted once teardown has begun (upcalls_closed). A view is committed in a single critical
- * section. The view becomes visible first to lockless readers, then to the subsystems, and finally
- * to user space. Nothing can fail after the commit.
+ * Locking: every call takes cluster.lock, so the calls for a cluster are serialized, and none is
+ * accepted once teardown has begun (provider_calls_closed). A view is committed in a single
+ * critical section. The view becomes visible first to lockless readers, then to the subsystems, and
+ * finally to user space. Nothing can fail after the commit.
  */
 #include <linux/delay.h>
 #include <linux/sched/mm.h>
@@ -188,11 +188,11 @@ static int view_publish_locked(struct vcs_cluster *cluster,
 	int err;
 
 	lockdep_assert_held(&cluster->lock);
-	if (cluster->upcalls_closed)
+	if (cluster->provider_calls_closed)
 		return -ESHUTDOWN;
 	err = view_validate_locked(cluster, old, update, reason);
 	if (err)
-		return vcs_log_rejected_upcall(cluster, "view", *reason, err);
+		return vcs_log_rejected_call(cluster, "view", *reason, err);
 	new = vcs_view_build_locked(cluster, update, fresh);
 	if (!new)
 		return -ENOMEM;
@@ -243,26 +243,26 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 {
 	int err;
 
-	if (cluster->upcalls_closed)
+	if (cluster->provider_calls_closed)
 		return -ESHUTDOWN;
 	if (!vcs_supports_agreed_msgs(cluster))
-		return vcs_log_rejected_upcall(cluster, "message", "provider lacks agreed messages",
-					       -EOPNOTSUPP);
+		return vcs_log_rejected_call(cluster, "message", "provider lacks agreed messages",
+					     -EOPNOTSUPP);
 	if (cluster->state == VCS_CLUSTER_SUSPENDED)
-		return vcs_log_rejected_upcall(cluster, "message", "the provider is disconnected",
-					       -EINVAL);
+		return vcs_log_rejected_call(cluster, "message", "the provider is disconnected",
+					     -EINVAL);
 	if (!vcs_view_is_current_locked(cluster, uuid, generation))
-		return vcs_log_rejected_upcall(cluster, "message", "sent in a different view",
-					       -ESTALE);
+		return vcs_log_rejected_call(cluster, "message", "sent in a different view",
+					     -ESTALE);
 	if (!len || len > VCS_MSG_MAX)
-		return vcs_log_rejected_upcall(cluster, "message", "invalid message length",
-					       -EMSGSIZE);
+		return vcs_log_rejected_call(cluster, "message", "invalid message length",
+					     -EMSGSIZE);
 	if (!vcs_view_member(vcs_current_view_locked(cluster), from))
-		return vcs_log_rejected_upcall(cluster, "message", "sender is not a member",
-					       -EPROTO);
+		return vcs_log_rejected_call(cluster, "message", "sender is not a member",
+					     -EPROTO);
 	err = vcs_msg_deliver_locked(cluster, from, data, len);
 	if (err && err != -ENOMEM)
-		return vcs_log_rejected_upcall(cluster, "message", "malformed", err);
+		return vcs_log_rejected_call(cluster, "message", "malformed", err);
 	return err;
 }
 
@@ -289,12 +289,12 @@ EXPORT_SYMBOL_GPL(vcs_deliver_msg);
 void vcs_submit_ready(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
-	if (!cluster->upcalls_closed) {
+	if (!cluster->provider_calls_closed) {
 		if (vcs_supports_agreed_msgs(cluster))
 			vcs_outbox_kick(cluster);
 		else
-			vcs_log_rejected_void_upcall(cluster, __func__,
-						     "provider lacks agreed messages", -EOPNOTSUPP);
+			vcs_log_rejected_void_call(cluster, __func__,
+						   "provider lacks agreed messages", -EOPNOTSUPP);
 	}
 	mutex_unlock(&cluster->lock);
 }
@@ -313,7 +313,7 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 
 	mutex_lock(&cluster->lock);
 	vcs_prequorum_mark_node_alive_locked(cluster, nodeid, 0);
-	if (cluster->upcalls_closed || cluster->leave_deferred)
+	if (cluster->provider_calls_closed || cluster->leave_deferred)
 		err = -ESHUTDOWN;
 	else if (!prev_fenced && is_member_locked(cluster, nodeid))
 		err = -EAGAIN;
@@ -352,7 +352,7 @@ void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
 			const char *reason)
 {
 	mutex_lock(&cluster->lock);
-	if (!cluster->upcalls_closed)
+	if (!cluster->provider_calls_closed)
 		set_suspect_locked(cluster, nodeid, suspect, reason ? reason : "");
 	mutex_unlock(&cluster->lock);
 }
@@ -372,12 +372,12 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error, const char *reason)
 	if (error >= 0)
 		error = -EPROTO;
 	mutex_lock(&cluster->lock);
-	if (cluster->upcalls_closed)
+	if (cluster->provider_calls_closed)
 		goto unlock;
 	if (cluster->state == VCS_CLUSTER_JOINING)
 		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error, reason);
 	else
-		vcs_log_rejected_void_upcall(cluster, __func__, "no join in progress", error);
+		vcs_log_rejected_void_call(cluster, __func__, "no join in progress", error);
 unlock:
 	mutex_unlock(&cluster->lock);
 }
@@ -402,7 +402,7 @@ static void record_unacked_leave_locked(struct vcs_cluster *cluster, const char 
 
 	if (cluster->state != VCS_CLUSTER_LEAVING ||
 	    cluster->leave_how != VCS_LEAVE_HOW_CLEAN) {
-		vcs_log_rejected_void_upcall(cluster, func, "no clean leave in progress", -EINVAL);
+		vcs_log_rejected_void_call(cluster, func, "no clean leave in progress", -EINVAL);
 		return;
 	}
 	if (!view || view->nr_members < 2)

@@ -85,11 +85,11 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
 	int err = 0;
 
 	mutex_lock(&cluster->lock);
-	if (cluster->upcalls_closed) {
+	if (cluster->provider_calls_closed) {
 		err = -ESHUTDOWN;
 	} else if (!vcs_view_is_current_locked(cluster, uuid, generation)) {
-		err = vcs_log_rejected_upcall(cluster, "quorum", "reported for a different view",
-					      -ESTALE);
+		err = vcs_log_rejected_call(cluster, "quorum", "reported for a different view",
+					    -ESTALE);
 	} else {
 		if (cluster->state == VCS_CLUSTER_SUSPENDED &&
 		    cluster->provider_quorate && !quorate)
@@ -129,13 +129,13 @@ u64 vcs_provider_grace_left_ms_locked(const struct vcs_cluster *cluster)
 static void cluster_suspend_locked(struct vcs_cluster *cluster, u64 grace_ms,
 				   const char *reason, const char *func)
 {
-	if (cluster->upcalls_closed)
+	if (cluster->provider_calls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_MEMBER) {
-		vcs_log_rejected_void_upcall(cluster, func,
-					     cluster->state == VCS_CLUSTER_SUSPENDED ?
-					     "the cluster is already suspended" : "not a member",
-					     -EINVAL);
+		vcs_log_rejected_void_call(cluster, func,
+					   cluster->state == VCS_CLUSTER_SUSPENDED ?
+					   "the cluster is already suspended" : "not a member",
+					   -EINVAL);
 		return;
 	}
 	cluster->grace_ends_ms = grace_ms ? now_ms() + grace_ms : 0;
@@ -154,11 +154,11 @@ EXPORT_SYMBOL_GPL(vcs_provider_lost);
 
 static void cluster_resume_locked(struct vcs_cluster *cluster, const char *func)
 {
-	if (cluster->upcalls_closed)
+	if (cluster->provider_calls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_SUSPENDED) {
-		vcs_log_rejected_void_upcall(cluster, func, "the cluster is not suspended",
-					     -EINVAL);
+		vcs_log_rejected_void_call(cluster, func, "the cluster is not suspended",
+					   -EINVAL);
 		return;
 	}
 	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);

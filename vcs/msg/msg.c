@@ -141,7 +141,7 @@ static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
 	struct outbox_item *item = NULL;
 
 	mutex_lock(&cluster->lock);
-	if (cluster->provider && !cluster->upcalls_closed)
+	if (cluster->provider && !cluster->provider_calls_closed)
 		item = list_first_entry_or_null(&outbox->queue, struct outbox_item, node);
 	if (item) {
 		list_del(&item->node);
@@ -304,7 +304,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 
 	lockdep_assert_held(&cluster->lock);
 	/* Do not require cluster->provider_joined: the first view may arrive during join(). */
-	if (!cluster->provider || cluster->upcalls_closed ||
+	if (!cluster->provider || cluster->provider_calls_closed ||
 	    !vcs_current_view_locked(cluster))
 		return -ENOTCONN;
 	if (*outbox->violation && msg->type != VCS_MSG_DIVERGED)

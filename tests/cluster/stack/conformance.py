@@ -34,7 +34,7 @@ MEMBER_FIELDS = 'nodeid', 'incarnation', 'joined_generation', 'votes'
 # Patterns for log messages of vcs.ko. test_broken_provider_fails detects a pattern that no longer
 # matches its message.
 ORDER_VIOLATION = r'evicted.*: provider \S+ (delivered|lost) '
-REJECTED_UPCALL = r'vcs: \S+: refused: .* \(-\d+\)'
+REJECTED_CALL = r'vcs: \S+: refused: .* \(-\d+\)'
 NO_QUORUM_REASON = 'no reason given by the provider'
 
 
@@ -113,10 +113,10 @@ class CheckedCluster(Cluster):
 
 
 def forbid_provider_violations(lab):
-    """Fail the test as soon as the core logs a message order violation or a rejected upcall."""
+    """Fail the test as soon as the core logs a message order violation or a rejected call."""
     for host in lab.hosts.values():
         host.forbid_message(ORDER_VIOLATION)
-        host.forbid_message(REJECTED_UPCALL)
+        host.forbid_message(REJECTED_CALL)
 
 
 def is_quorate(node):

@@ -5,7 +5,7 @@
 
 # These suites test netlink, sysfs, sockets, timers, crypto or the kernel log.
 needs_kernel := cman_options cman_peer cman_crypto cman_timer cman_module cman_transport \
-	cman_upcall cluster debugfs event pm memory net_exit netlink netlink_dump \
+	cman_deliver cluster debugfs event pm memory net_exit netlink netlink_dump \
 	netlink_fence netlink_fill netlink_policy notify ended listing sysfs ub_netlink ub_owner \
 	reserve ub_state dlm_lockspace
 

@@ -34,7 +34,7 @@ struct queue {
 /* The provider's state for each node. */
 static struct port {
 	struct net net;
-	struct mutex upcalls;		/* serializes upcalls with ->leave() */
+	struct mutex call_lock;		/* serializes calls into the core with ->leave() */
 	struct vcs_cluster *cluster;	/* set from ->join() until ->leave() */
 	struct queue inbox, outbox;
 	struct vcs_view_update view;	/* the last view delivered to this node */
@@ -107,10 +107,10 @@ static void packet_queue_thread(void *arg)
 		packet = list_first_entry(&queue->packets, struct packet, list);
 		sleep_until(packet->deliver_at);
 		list_del(&packet->list);
-		mutex_lock(&port->upcalls);
+		mutex_lock(&port->call_lock);
 		if (port->cluster && packet->incarnation == reachable_incarnation(queue->node))
 			queue->handle(queue->node, packet);
-		mutex_unlock(&port->upcalls);
+		mutex_unlock(&port->call_lock);
 		kfree(packet);
 	}
 }
@@ -146,7 +146,7 @@ static void packet_deliver(struct cluster_node *node, const struct packet *packe
 		vcs_submit_ready(port->cluster);
 	}
 	if (err && err != -ESHUTDOWN)
-		model_fail("node %u: the core rejected an upcall with error %d: %s", node->nodeid,
+		model_fail("node %u: the core rejected a call with error %d: %s", node->nodeid,
 			   err, reason);
 }
 
@@ -250,10 +250,10 @@ static void node_set_cluster(struct cluster_node *node, struct vcs_cluster *clus
 {
 	struct port *port = provider_state(node);
 
-	mutex_lock(&port->upcalls);
+	mutex_lock(&port->call_lock);
 	port->cluster = cluster;
 	node->incarnation = cluster ? vcs_cluster_incarnation(cluster) : 0;
-	mutex_unlock(&port->upcalls);
+	mutex_unlock(&port->call_lock);
 	wake_up(&membership_changes);
 }
 
@@ -310,10 +310,10 @@ static void evict_node_after_delay(void *arg)
 	task_sleep(config->eviction_ns());
 	model_cover("eviction", 1);
 	task_enter_kernel();
-	mutex_lock(&port->upcalls);
+	mutex_lock(&port->call_lock);
 	if (port->cluster)
 		vcs_report_evicted(port->cluster, VCS_LEAVE_FAILED, "the network is back");
-	mutex_unlock(&port->upcalls);
+	mutex_unlock(&port->call_lock);
 	task_leave_kernel();
 }
 

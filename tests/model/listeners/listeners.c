@@ -319,7 +319,7 @@ static bool all_nodes_are_members(void)
 	return true;
 }
 
-/* Returns a delay that is usually zero, so that upcalls race with the clients. */
+/* Returns a delay that is usually zero, so that provider calls race with the clients. */
 static uint64_t random_short_delay(void)
 {
 	return random_one_in(4) ? random_below(5) * MS : 0;

@@ -122,7 +122,7 @@ static void check_joiners_admitted(struct sim *sim, const struct sim_inc *inc,
 		const struct cman_entry *entry = &next->members[i];
 
 		if (entry->joined_generation == next->generation &&
-		    inc->query_upcalls[sim_node_index(sim, entry->nodeid)] != inc->nr_upcalls)
+		    inc->query_reported[sim_node_index(sim, entry->nodeid)] != inc->nr_reported)
 			model_fail("node %u joined with a stale admission by the core",
 				   entry->nodeid);
 	}
@@ -284,14 +284,14 @@ void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_ac
 		if (sim->reconfig)
 			sim_check_view_vs_nodelist(inc, action->view);
 		record_current_view(sim, inc, action->view);
-		inc->nr_upcalls++;
+		inc->nr_reported++;
 		break;
 	case CMAN_ACT_DELIVER:
-		inc->nr_upcalls++;
+		inc->nr_reported++;
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		inc->query_upcalls[sim_node_index(sim, action->query_admit.nodeid)] =
-			inc->nr_upcalls;
+		inc->query_reported[sim_node_index(sim, action->query_admit.nodeid)] =
+			inc->nr_reported;
 		break;
 	default:
 		break;

@@ -193,8 +193,8 @@ struct sim_inc {
 	u64 view;			/* digest of the current view, or 0 */
 	u64 acceptors;			/* mask of the members of the current view */
 	u64 announced_slot;		/* slot of the last DECIDE sent */
-	u64 nr_upcalls;			/* views and messages passed to the core */
-	u64 query_upcalls[SIM_NODES];	/* @nr_upcalls at each node's admission query */
+	u64 nr_reported;		/* views and messages passed to the core */
+	u64 query_reported[SIM_NODES];	/* @nr_reported at each node's admission query */
 };
 
 struct sim_machine {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The work item that delivers the state machine's actions to the core. */
-#ifndef _CMAN_UPCALL_H
-#define _CMAN_UPCALL_H
+#ifndef _CMAN_DELIVER_H
+#define _CMAN_DELIVER_H
 
 struct work_struct;
 
-void cman_upcalls_workfn(struct work_struct *work);
+void cman_deliver_workfn(struct work_struct *work);
 
-#endif /* _CMAN_UPCALL_H */
+#endif /* _CMAN_DELIVER_H */

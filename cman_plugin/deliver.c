@@ -8,8 +8,8 @@
 #include <linux/log2.h>
 
 #include "proto/text.h"
+#include "deliver.h"
 #include "engine.h"
-#include "upcall.h"
 
 static bool dequeue_action(struct cman_engine *engine)
 {
@@ -277,10 +277,9 @@ static void perform_action(struct cman_engine *engine)
 	}
 }
 
-void cman_upcalls_workfn(struct work_struct *work)
+void cman_deliver_workfn(struct work_struct *work)
 {
-	struct cman_engine *engine = container_of(work, struct cman_engine,
-						  upcalls);
+	struct cman_engine *engine = container_of(work, struct cman_engine, deliver_work);
 
 	while (dequeue_action(engine))
 		perform_action(engine);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests upcalls from cman to the core, and the handling of their results. The core is a stub that
+ * Tests the calls from cman to the core, and the handling of their results. The core is a stub that
  * records its calls. The work item runs in the test's own thread.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
 
+#include "cman_plugin/deliver.h"
 #include "cman_plugin/engine.h"
-#include "cman_plugin/upcall.h"
 #include "suite.h"
 
 /* The state of the stub. Tests run one at a time in one thread, so it needs no lock. */
@@ -134,7 +134,7 @@ void cman_engine_handle_join_permission(struct cman_engine *engine, u64 cookie, 
 
 static struct cman_sm sm;
 
-static int upcall_init(struct kunit *test)
+static int deliver_init(struct kunit *test)
 {
 	struct cman_engine *engine = kvzalloc(sizeof(*engine), GFP_KERNEL);
 
@@ -143,13 +143,13 @@ static int upcall_init(struct kunit *test)
 	engine->sm = &sm;
 	spin_lock_init(&engine->lock);
 	init_completion(&engine->left);
-	INIT_WORK(&engine->upcalls, cman_upcalls_workfn);
+	INIT_WORK(&engine->deliver_work, cman_deliver_workfn);
 	engine->running = true;
 	memset(&core, 0, sizeof(core));
 	return kfifo_alloc(&engine->queue, CMAN_QUEUE_SIZE, GFP_KERNEL);
 }
 
-static void upcall_exit(struct kunit *test)
+static void deliver_exit(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
@@ -179,9 +179,9 @@ static void queue_view(struct cman_engine *engine, u64 generation)
 	kfifo_in(&engine->queue, (const u8 *)view, sizeof(*view));
 }
 
-static void run_upcalls(struct cman_engine *engine)
+static void run_deliver_work(struct cman_engine *engine)
 {
-	cman_upcalls_workfn(&engine->upcalls);
+	cman_deliver_workfn(&engine->deliver_work);
 }
 
 static void view_has_member_address_without_port_test(struct kunit *test)
@@ -189,7 +189,7 @@ static void view_has_member_address_without_port_test(struct kunit *test)
 	struct cman_engine *engine = test->priv;
 
 	queue_view(engine, 1);
-	cman_upcalls_workfn(&engine->upcalls);
+	cman_deliver_workfn(&engine->deliver_work);
 	KUNIT_EXPECT_EQ(test, core.addr.sin_family, AF_INET);
 	KUNIT_EXPECT_EQ(test, core.addr.sin_addr.s_addr, 7);
 	KUNIT_EXPECT_EQ(test, core.addr.sin_port, 0);
@@ -203,7 +203,7 @@ static void rejected_first_view_fails_join_test(struct kunit *test)
 	core.view_errors[0] = -EPROTO;
 	queue_view(engine, 1);
 	queue_view(engine, 2);
-	run_upcalls(engine);
+	run_deliver_work(engine);
 	KUNIT_EXPECT_EQ(test, core.views, 1);
 	KUNIT_EXPECT_FALSE(test, engine->running);
 	KUNIT_EXPECT_EQ(test, core.failed_error, -EPROTO);
@@ -220,7 +220,7 @@ static void rejected_later_view_reports_provider_lost_test(struct kunit *test)
 	queue_view(engine, 1);
 	queue_view(engine, 2);
 	queue_view(engine, 3);
-	run_upcalls(engine);
+	run_deliver_work(engine);
 	KUNIT_EXPECT_EQ(test, core.views, 2);
 	KUNIT_EXPECT_FALSE(test, engine->running);
 	KUNIT_EXPECT_STREQ(test, core.lost, "the core rejected a view: test reason");
@@ -249,10 +249,10 @@ static void rejected_view_clears_quorum_test(struct kunit *test)
 	core.view_errors[1] = -EPROTO;
 	queue_view(engine, 1);
 	queue_quorate_action(engine, 1);
-	run_upcalls(engine);
+	run_deliver_work(engine);
 	KUNIT_EXPECT_TRUE(test, core.quorate);
 	queue_view(engine, 2);
-	run_upcalls(engine);
+	run_deliver_work(engine);
 	KUNIT_EXPECT_EQ(test, core.quorate_calls, 2);
 	KUNIT_EXPECT_EQ(test, core.quorate_generation, 1);
 	KUNIT_EXPECT_EQ(test, core.quorate_uuid, 1);
@@ -264,10 +264,10 @@ static void rejected_quorum_change_reports_provider_lost_test(struct kunit *test
 	struct cman_engine *engine = test->priv;
 
 	queue_view(engine, 1);
-	run_upcalls(engine);
+	run_deliver_work(engine);
 	core.quorate_error = -ESTALE;
 	queue_quorate_action(engine, 2);
-	run_upcalls(engine);
+	run_deliver_work(engine);
 	KUNIT_EXPECT_EQ(test, core.quorate_generation, 1);
 	KUNIT_EXPECT_FALSE(test, core.quorate);
 	KUNIT_EXPECT_STREQ(test, core.lost, "the core rejected a quorum change");
@@ -280,7 +280,7 @@ static void view_rejected_during_shutdown_is_not_an_error_test(struct kunit *tes
 
 	core.view_errors[0] = -ESHUTDOWN;
 	queue_view(engine, 1);
-	run_upcalls(engine);
+	run_deliver_work(engine);
 	KUNIT_EXPECT_TRUE(test, engine->running);
 	KUNIT_EXPECT_STREQ(test, core.failed, "");
 	KUNIT_EXPECT_STREQ(test, core.lost, "");
@@ -292,8 +292,8 @@ static void queue_overflow_fails_join_test(struct kunit *test)
 
 	engine->running = false;
 	engine->broken = true;
-	run_upcalls(engine);
-	run_upcalls(engine);
+	run_deliver_work(engine);
+	run_deliver_work(engine);
 	KUNIT_EXPECT_EQ(test, core.failed_error, -EOVERFLOW);
 	KUNIT_EXPECT_EQ(test, core.lines, 1);
 }
@@ -318,7 +318,7 @@ static void alternating_log_entries_are_rate_limited_test(struct kunit *test)
 
 		queue_action(engine, &blocked);
 		queue_action(engine, &attempt);
-		run_upcalls(engine);
+		run_deliver_work(engine);
 		if (!i)
 			KUNIT_EXPECT_EQ(test, core.lines, 2);
 	}
@@ -338,7 +338,7 @@ static void distinct_log_entries_are_not_rate_limited_test(struct kunit *test)
 
 		queue_action(engine, &line);
 	}
-	run_upcalls(engine);
+	run_deliver_work(engine);
 	KUNIT_EXPECT_EQ(test, core.lines, 20);
 }
 
@@ -393,7 +393,7 @@ static void log_formats_ballots_and_empty_sets_test(struct kunit *test)
 
 	for (i = 0; i < ARRAY_SIZE(lines); i++) {
 		queue_action(engine, &lines[i].action);
-		run_upcalls(engine);
+		run_deliver_work(engine);
 		KUNIT_EXPECT_STREQ(test, core.line, lines[i].text);
 	}
 }
@@ -404,7 +404,7 @@ static void rejected_fence_or_admit_request_fails_test(struct kunit *test)
 	core.request_error = -EBUSY;
 	queue_action(test->priv, &(struct cman_action){ .type = CMAN_ACT_FENCE });
 	queue_action(test->priv, &(struct cman_action){ .type = CMAN_ACT_QUERY_ADMIT });
-	run_upcalls(test->priv);
+	run_deliver_work(test->priv);
 	KUNIT_EXPECT_EQ(test, core.granted, 0);
 	KUNIT_EXPECT_EQ(test, core.refused, 2);
 }
@@ -413,12 +413,12 @@ static void quorum_loss_is_reported_test(struct kunit *test)
 {
 	queue_quorate_action(test->priv, 1);
 	queue_action(test->priv, &(struct cman_action){ .type = CMAN_ACT_QUORATE });
-	run_upcalls(test->priv);
+	run_deliver_work(test->priv);
 	KUNIT_EXPECT_EQ(test, core.quorate_calls, 2);
 	KUNIT_EXPECT_FALSE(test, core.quorate);
 }
 
-static struct kunit_case cman_upcall_cases[] = {
+static struct kunit_case cman_deliver_cases[] = {
 	KUNIT_CASE(view_has_member_address_without_port_test),
 	KUNIT_CASE(rejected_first_view_fails_join_test),
 	KUNIT_CASE(rejected_later_view_reports_provider_lost_test),
@@ -436,4 +436,4 @@ static struct kunit_case cman_upcall_cases[] = {
 	{ }
 };
 
-VCS_TEST_SUITE(cman_upcall, cman_upcall_cases, .init = upcall_init, .exit = upcall_exit);
+VCS_TEST_SUITE(cman_deliver, cman_deliver_cases, .init = deliver_init, .exit = deliver_exit);
