@@ -42,7 +42,7 @@ struct vcs_listener {
 	struct vcs_group_member left[DEPARTED_MAX];
 	struct vcs_group_member failed[DEPARTED_MAX];
 
-	/* The last callback fetched, and its other arguments. */
+	/* The last callback fetched from the kernel, and its arguments other than @change. */
 	enum vcs_listener_cb callback;
 	bool quorate;
 	int ended_error;

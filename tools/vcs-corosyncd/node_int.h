@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Internal functions of struct node, by file. Each file calls only the files listed before it. */
+/*
+ * Internal functions that operate on struct node, grouped by source file. A file may call only the
+ * functions of the files listed above it.
+ */
 #ifndef COROSYNCD_NODE_INT_H
 #define COROSYNCD_NODE_INT_H
 

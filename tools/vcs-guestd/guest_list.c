@@ -264,8 +264,8 @@ static void apply_domain_state_msg(struct guest_list *list, struct guest *guest,
 		guest->direct_io = !!msg->guest.direct_io;
 		guest->paused = !!msg->guest.paused;
 		/*
-		 * The guest file is current again, so allow another start on the hosts that failed
-		 * to start the guest.
+		 * The guest's definition has now been saved to its guest file, so the hosts that
+		 * failed to start the guest may retry.
 		 */
 		if (guest->unsaved && !msg->guest.unsaved)
 			guest->failed_on = 0;

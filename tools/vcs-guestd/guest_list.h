@@ -131,7 +131,7 @@ enum guest_msg_kind {
 	GMSG_CLAIM,	/* the sender runs the guest, or is about to receive it by migration */
 
 	/* The messages below report libvirt's state. They are ignored if guest.seq is stale. */
-	GMSG_RELEASE,	/* the sender is not the guest's host and does not run the guest */
+	GMSG_RELEASE,	/* a node other than guest.host reports that it does not run the guest */
 	GMSG_DEFINED,
 	GMSG_RUNNING,
 	GMSG_UPDATE,	/* updates guest.memory_mib, .error, .unsaved, .direct_io and .paused */

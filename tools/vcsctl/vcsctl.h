@@ -88,7 +88,7 @@ void vcsctl_put_string(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
 void vcsctl_put_nodeid(struct vcsctl *ctl, uint32_t nodeid, const char *label);
 /* Record @text as the value to show when a kernel error names @attr. @text is not copied. */
 void vcsctl_save_attr_text(enum vcs_attr attr, const char *text);
-/* Returns the recorded value of @attr, or "". */
+/* Returns the text that vcsctl_save_attr_text() saved for @attr, or "" if there is none. */
 const char *vcsctl_saved_attr_text(enum vcs_attr attr);
 /* Send the request. Returns an exit code. */
 int vcsctl_send_request(struct vcsctl *ctl);

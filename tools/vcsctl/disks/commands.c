@@ -47,7 +47,7 @@ static int set_lagging_member_wait_reason(struct change *change, uint32_t nodeid
 
 	if (!replied)
 		snprintf(reason, size,
-			 "%s does not respond to the configuration query; allow ping, and see \"systemctl status vcs@%s\" on that node",
+			 "%s does not respond to the configuration query, which uses ICMP echo; check that the firewalls allow ping, and see \"systemctl status vcs@%s\" on that node",
 			 node, change->conf.cluster);
 	else if (state == VCS_DISK_STATE_REGISTERING || state == VCS_DISK_STATE_ACTIVATING)
 		snprintf(reason, size,
