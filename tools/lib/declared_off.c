@@ -34,7 +34,7 @@ bool declared_off_add(const char *cluster, uint32_t nodeid)
 	return saved;
 }
 
-void declared_off_remove(const char *cluster, uint32_t nodeid)
+void declared_off_remove_record(const char *cluster, uint32_t nodeid)
 {
 	size_t i;
 

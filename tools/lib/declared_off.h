@@ -8,7 +8,7 @@
 
 /* Returns false and sets errno if the record cannot be stored. */
 bool declared_off_add(const char *cluster, uint32_t nodeid);
-void declared_off_remove(const char *cluster, uint32_t nodeid);
+void declared_off_remove_record(const char *cluster, uint32_t nodeid);
 bool declared_off_is_recorded(const char *cluster, uint32_t nodeid);
 
 #endif

@@ -459,7 +459,7 @@ static int socket_send_and_receive(struct vcsi_socket *s, vcsi_msg_fn fn, void *
 	return call.ret;
 }
 
-static int socket_fail_family_missing(struct vcsi_socket *s)
+static int socket_set_no_genl_family_error(struct vcsi_socket *s)
 {
 	/*
 	 * Clear the family ID. vcsi_call() never sends to family 0, because the kernel would
@@ -476,7 +476,7 @@ int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 
 	s->batch_len = 0;
 	if (!family)
-		return socket_fail_family_missing(s);
+		return socket_set_no_genl_family_error(s);
 	if (ret != -ENOENT || s->has_extack_msg)
 		return ret;
 	/* -ENOENT without an extended ACK message may mean that the module was unloaded. */
@@ -485,7 +485,7 @@ int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 	if (ret)
 		return ret;
 	if (s->family != family)
-		return socket_fail_family_missing(s);
+		return socket_set_no_genl_family_error(s);
 	return vcsi_fail(s, ENOENT, "%s", vcsi_strerror(ENOENT));
 }
 
@@ -550,7 +550,7 @@ int vcsi_resolve_family(struct vcsi_socket *s, bool load)
 		ret = socket_query_family_id(s, load);
 	while (ret == -EINTR && --attempts);
 	if (ret == -ENOENT || (!ret && !s->family))
-		return socket_fail_family_missing(s);
+		return socket_set_no_genl_family_error(s);
 	return ret;
 }
 
@@ -565,7 +565,7 @@ int vcsi_resolve_group(struct vcsi_socket *s, const char *group)
 	if (ret)
 		return ret;
 	if (family && s->family != family)
-		return socket_fail_family_missing(s);
+		return socket_set_no_genl_family_error(s);
 	if (!s->group_id)
 		return vcsi_fail(s, ENOENT, "unknown multicast group \"%s\"", group);
 	return 0;

@@ -261,7 +261,7 @@ static void clear_declared_off_if_alive(const struct member *member)
 
 	read_node_attribute(member, "state", state, sizeof(state));
 	if (!strcmp(state, "member"))
-		declared_off_remove(member->cluster, member->nodeid);
+		declared_off_remove_record(member->cluster, member->nodeid);
 }
 
 static void check_member_devices(struct member *member)

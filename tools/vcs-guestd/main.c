@@ -72,27 +72,28 @@ static const struct node_ops node_ops = {
 	.guest_changed = log_guest_change,
 };
 
-static void on_stop(struct vcs_listener *listener, void *node)
+static void on_group_stop(struct vcs_listener *listener, void *node)
 {
 	node_recovery_stop(node);
 	vcs_listener_stopped(listener);
 }
 
-static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *node)
+static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
+			   void *node)
 {
 	(void)listener;
 	workers_set_members(change);
 	node_recovery_start(node, change);
 }
 
-static void on_finish(struct vcs_listener *listener, void *node)
+static void on_group_finish(struct vcs_listener *listener, void *node)
 {
 	(void)listener;
 	node_recovery_finish(node);
 }
 
-static void on_message(struct vcs_listener *listener, uint32_t nodeid, const void *data,
-		       size_t len, void *node)
+static void on_group_message(struct vcs_listener *listener, uint32_t nodeid, const void *data,
+			     size_t len, void *node)
 {
 	char what[32];
 
@@ -114,7 +115,7 @@ static void log_join_error(const struct vcs_error *e)
 }
 
 /* If the join was rejected, the listener never started, so exiting does not reboot the host. */
-static void on_ended(struct vcs_listener *listener, int error, void *node)
+static void on_group_ended(struct vcs_listener *listener, int error, void *node)
 {
 	(void)node;
 	is_rejected = error != -ECONNABORTED;
@@ -132,8 +133,8 @@ static bool join_group(void)
 		.timeout_ms = RESTART_TIMEOUT_MS,
 	};
 	static const struct vcs_listener_ops ops = {
-		.size = sizeof(ops), .stop = on_stop, .start = on_start, .finish = on_finish,
-		.message = on_message, .ended = on_ended,
+		.size = sizeof(ops), .stop = on_group_stop, .start = on_group_start,
+		.finish = on_group_finish, .message = on_group_message, .ended = on_group_ended,
 	};
 	struct vcs_error e;
 

@@ -314,7 +314,7 @@ static bool udp_port_is_in_use(int family, in_port_t port)
 	return in_use;
 }
 
-static bool read_heartbeat_for_unbound_port(int fd, char *address, size_t len)
+static bool recv_heartbeat_to_closed_port(int fd, char *address, size_t len)
 {
 	struct sockaddr_storage from;
 	union raw_header udp;
@@ -335,8 +335,8 @@ bool detect_incoming_cluster_heartbeat(char *address, size_t len)
 	bool found = false;
 
 	while (!found && (now = now_ms()) < end && poll(fds, 2, end - now) > 0)
-		found = read_heartbeat_for_unbound_port(fds[0].fd, address, len) ||
-			read_heartbeat_for_unbound_port(fds[1].fd, address, len);
+		found = recv_heartbeat_to_closed_port(fds[0].fd, address, len) ||
+			recv_heartbeat_to_closed_port(fds[1].fd, address, len);
 	close(fds[0].fd);
 	close(fds[1].fd);
 	return found;

@@ -104,7 +104,7 @@ bool __wrap_declared_off_add(const char *cluster, uint32_t nodeid)
 	return true;
 }
 
-void __wrap_declared_off_remove(const char *cluster, uint32_t nodeid)
+void __wrap_declared_off_remove_record(const char *cluster, uint32_t nodeid)
 {
 	declared_off = 0;
 }

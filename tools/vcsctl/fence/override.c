@@ -725,7 +725,7 @@ int override_verify_nodes_off(struct vcsctl *ctl, const char *cluster, const uin
 	      verify_no_activity_then_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
-			declared_off_remove(override.conf.cluster, nodeids[nr]);
+			declared_off_remove_record(override.conf.cluster, nodeids[nr]);
 		target_free(override.targets[nr]);
 	}
 	json_decref(override.snapshot.journal_ids);
