@@ -21,7 +21,7 @@ struct check {
 	bool failed;
 };
 
-/* Report one finding. Unless @status is CHECK_OK, the message must say what to do. */
+/* Report one check result. Unless @status is CHECK_OK, the message must include the remedy. */
 __attribute__((format(printf, 4, 5)))
 void check_report(struct check *check, enum check_status status, const char *subject,
 		  const char *fmt, ...);

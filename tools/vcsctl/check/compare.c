@@ -7,7 +7,7 @@
 #include "check.h"
 #include "exchange.h"
 
-/* The nodes whose digests are known, including the local node. */
+/* The nodes whose configuration digests are available for comparison, including the local node. */
 struct compared_nodes {
 	size_t nr;
 	uint32_t nodeids[DIGEST_NODES_MAX];
@@ -62,7 +62,7 @@ static void report_config_difference(struct check *check, const struct compared_
 			     path, item_descriptions[item], others, source, name, name, next);
 }
 
-/* Report each node on which @item differs. Returns true if no node differs. */
+/* Report each node whose @item differs from the most common value. Returns true if all match. */
 static bool compare_config_item(struct check *check, const struct compared_nodes *nodes,
 				enum config_item item)
 {

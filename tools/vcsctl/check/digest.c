@@ -54,8 +54,9 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 		digest_add(builder, CONFIG_ITEM_OPTIONS, "disk=%s%s", disk.name,
 			   vcs_disk_state_suffix(disk.state));
 	/*
-	 * While this node has not applied the disk list, make its digest differ from those of the
-	 * other nodes. "vcsctl disk add" and "vcsctl disk remove" wait until all digests match.
+	 * If this node has not applied the disk list yet, deliberately make its digest differ from
+	 * the other nodes'. "vcsctl disk add" and "vcsctl disk remove" then wait for this node,
+	 * because they wait until all digests match.
 	 */
 	builder->digest->disks_are_applied = disk_list_is_applied(conf);
 	if (!builder->digest->disks_are_applied)
@@ -160,7 +161,10 @@ void config_digest_compute(struct config_digest *digest, const struct conf *conf
 	explicit_bzero(&builder, sizeof(builder));
 }
 
-/* Mark the nodes whose @item is comparable as DIGEST_SAME, and the rest as DIGEST_SKIPPED. */
+/*
+ * Initialize @result->matches: DIGEST_SKIPPED for each node to leave out of the comparison of
+ * @item, DIGEST_SAME for the others.
+ */
 static void mark_comparable_nodes(const struct config_digest *digests, size_t nr,
 				  enum config_item item, struct digest_comparison *result)
 {
@@ -176,8 +180,8 @@ static void mark_comparable_nodes(const struct config_digest *digests, size_t nr
 			result->matches[i] = DIGEST_SAME;
 	for (i = 0; i < nr; i++) {
 		/*
-		 * Skip a missing nodelist digest, because a missing or invalid NAME.conf is already
-		 * reported for CONFIG_ITEM_OPTIONS.
+		 * Skip a node that has no nodelist or version digest. A missing or invalid
+		 * NAME.conf is already reported under CONFIG_ITEM_OPTIONS.
 		 */
 		if (result->matches[i] != DIGEST_SAME ||
 		    (!digests[i].items[item] &&

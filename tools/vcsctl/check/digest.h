@@ -23,7 +23,7 @@ enum config_item {
 struct config_digest {
 	uint64_t items[NR_CONFIG_ITEMS];	/* 0 if the item's file is missing or invalid */
 	char version[DIGEST_VERSION_SIZE];	/* CONFIG_ITEM_VERSION as text */
-	bool disks_are_applied;			/* hashed into CONFIG_ITEM_OPTIONS */
+	bool disks_are_applied;			/* result of disk_list_is_applied() */
 };
 
 /* Compute the digests of @conf, and of the key file and fence.conf that belong to it. */
@@ -31,7 +31,7 @@ void config_digest_compute(struct config_digest *digest, const struct conf *conf
 
 enum digest_match {
 	DIGEST_SKIPPED,		/* not compared, because a related item differs */
-	DIGEST_SAME,		/* equal to the reference */
+	DIGEST_SAME,		/* equal to the most common digest */
 	DIGEST_DIFFERENT,
 	DIGEST_MISSING,		/* the file is missing or invalid on this node */
 };

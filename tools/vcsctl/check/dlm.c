@@ -19,8 +19,8 @@
 
 #define DLM_PROBE_MS	2000	/* probe timeout; allows for a briefly stalled peer */
 
-static void report_blocked_port(struct check *check, const char *subject,
-				const struct sockaddr_storage *addr, bool inbound)
+static void report_blocked_dlm_port(struct check *check, const char *subject,
+				    const struct sockaddr_storage *addr, bool inbound)
 {
 	char host[NI_MAXHOST];
 
@@ -33,7 +33,7 @@ static void report_blocked_port(struct check *check, const char *subject,
 		     inbound ? subject : "");
 }
 
-static void report_dlm_ports(struct check *check, const struct dlm_probe *probe)
+static void report_dlm_port_reachability(struct check *check, const struct dlm_probe *probe)
 {
 	size_t nr_open = 0, i;
 	const char *subject;
@@ -41,9 +41,9 @@ static void report_dlm_ports(struct check *check, const struct dlm_probe *probe)
 	for (i = 0; i < probe->nr; i++) {
 		subject = check_get_node_label(check, probe->nodeids[i]);
 		if (probe->nodes[i].reach == REACH_NONE && !probe->nodes[i].refused)
-			report_blocked_port(check, subject, &probe->nodes[i].addr, false);
+			report_blocked_dlm_port(check, subject, &probe->nodes[i].addr, false);
 		else if (probe->inbound[i] == INBOUND_BLOCKED)
-			report_blocked_port(check, subject, &probe->local_addr, true);
+			report_blocked_dlm_port(check, subject, &probe->local_addr, true);
 		else if (probe->inbound[i] == INBOUND_UNTESTED)
 			check_report(check, CHECK_WARN, subject,
 				     "TCP port %d is reachable; the reverse direction was not tested, so run \"vcsctl check\" on that node too",
@@ -81,7 +81,7 @@ struct error_mode_check {
 	dev_t dev;
 };
 
-/* Safety rule S8 holds during a withdrawal only with errors=panic; see safety.rst. */
+/* Warn if a mount lacks errors=panic, which keeps a GFS2 withdrawal safe (safety.rst, S8). */
 static bool warn_unless_mount_panics_on_error(const struct gfs2_mount *mount, void *arg)
 {
 	const struct error_mode_check *search = arg;
@@ -146,5 +146,5 @@ void check_dlm(struct check *check)
 		return;
 	}
 	dlm_probe_test_inbound(&probe, DLM_PROBE_MS);
-	report_dlm_ports(check, &probe);
+	report_dlm_port_reachability(check, &probe);
 }

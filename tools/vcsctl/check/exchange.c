@@ -77,7 +77,7 @@ void digest_exchange_init(struct digest_exchange *exchange, struct vcs_client *c
 		.cluster = conf->cluster,
 		.local = members.local ?: local,
 	};
-	/* The kernel's addresses take precedence, because NAME.conf may have been edited. */
+	/* Prefer the kernel's node addresses to those in NAME.conf, which may have been edited. */
 	if (members.local_addr.ss_family)
 		exchange_add_peer(exchange, members.local, &members.local_addr);
 	for (i = 0; i < members.nr; i++)
@@ -86,7 +86,8 @@ void digest_exchange_init(struct digest_exchange *exchange, struct vcs_client *c
 		exchange_add_conf_node(exchange, &conf->nodes[i]);
 }
 
-static bool peer_is_pending(const struct digest_exchange *exchange, const struct digest_peer *peer)
+static bool peer_reply_is_pending(const struct digest_exchange *exchange,
+				  const struct digest_peer *peer)
 {
 	return peer->nodeid != exchange->local && !peer->replied;
 }
@@ -96,7 +97,7 @@ static bool exchange_is_complete(const struct digest_exchange *exchange)
 	size_t i;
 
 	for (i = 0; i < exchange->nr; i++)
-		if (peer_is_pending(exchange, &exchange->peers[i]))
+		if (peer_reply_is_pending(exchange, &exchange->peers[i]))
 			return false;
 	return true;
 }
@@ -114,7 +115,7 @@ static void exchange_receive_reply(struct digest_exchange *exchange, int fd)
 	reply.version[sizeof(reply.version) - 1] = '\0';
 	text_sanitize(reply.version);
 	for (peer = exchange->peers; peer < exchange->peers + exchange->nr; peer++) {
-		if (!peer_is_pending(exchange, peer) || !ip_address_equal(&peer->addr, &from))
+		if (!peer_reply_is_pending(exchange, peer) || !ip_address_equal(&peer->addr, &from))
 			continue;
 		peer->replied = true;
 		for (i = 0; i < NR_CONFIG_ITEMS; i++)
@@ -129,7 +130,7 @@ static void exchange_query_pending_peers(struct digest_exchange *exchange, struc
 	const struct digest_peer *peer;
 
 	for (peer = exchange->peers; peer < exchange->peers + exchange->nr; peer++)
-		if (peer_is_pending(exchange, peer))
+		if (peer_reply_is_pending(exchange, peer))
 			tagged_ping_send(&exchange->local_addr, &peer->addr, PING_DIGEST_QUERY,
 					 NULL, 0);
 	while (!exchange_is_complete(exchange) && (now = now_ms()) < end &&
@@ -155,7 +156,7 @@ int digest_exchange_query(struct digest_exchange *exchange)
 	return 0;
 }
 
-/* Private to the responder thread. */
+/* State of the thread that answers digest queries. Only that thread uses it. */
 struct responder {
 	struct conf conf;
 	uint32_t local;
@@ -192,7 +193,7 @@ static void digest_responder_reply_to_query(struct responder *responder, int fd)
 		return;
 	conf_free(&responder->conf);
 	conf_valid = !conf_try_load(&responder->conf, error, sizeof(error));
-	/* Open a client only if the module is loaded, to avoid autoloading it. */
+	/* Connect to the kernel module only if it is loaded, to avoid autoloading it. */
 	if (!access("/sys/cluster", F_OK))
 		vcs_client_open(&client, NULL);
 	digest_exchange_init(exchange, client, &responder->conf, responder->local);
@@ -230,7 +231,9 @@ void digest_start_responder(const struct conf *conf, uint32_t local)
 	static struct responder responder;
 	pthread_t thread;
 
-	/* The thread must not share @conf's allocated members, which the main thread reloads. */
+	/*
+	 * Clear the pointers in the thread's copy of @conf: the main thread frees them on reload.
+	 */
 	responder.conf = *conf;
 	responder.conf.options = NULL;
 	responder.conf.disks = NULL;

@@ -27,7 +27,7 @@ struct digest_exchange {
  */
 void digest_exchange_init(struct digest_exchange *exchange, struct vcs_client *client,
 			  const struct conf *conf, uint32_t local);
-/* Query all other nodes, for up to two seconds. Returns 0 or a negative errno. */
+/* Fetch the other nodes' digests, waiting up to two seconds. Returns 0 or a negative errno. */
 int digest_exchange_query(struct digest_exchange *exchange);
 /* Start a thread that answers digest queries from other nodes. @local is this node's ID, or 0. */
 void digest_start_responder(const struct conf *conf, uint32_t local);

@@ -25,7 +25,7 @@ static void report_unfence_state(void *check, const char *state, const char *lin
 }
 
 /* Check that fencing covers all disks of a filesystem, including disks added since the mount. */
-static void check_filesystem_disks(struct check *check, const char *path)
+static void check_fencing_covers_filesystem(struct check *check, const char *path)
 {
 	char reason[DISK_REASON_MAX];
 	dev_t device;
@@ -53,7 +53,7 @@ void check_unfencing(struct check *check)
 	if (glob(pattern, 0, NULL, &ids))
 		return;
 	for (i = 0; i < ids.gl_pathc; i++)
-		check_filesystem_disks(check, ids.gl_pathv[i]);
+		check_fencing_covers_filesystem(check, ids.gl_pathv[i]);
 	globfree(&ids);
 }
 

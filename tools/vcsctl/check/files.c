@@ -6,7 +6,10 @@
 #include "vcsctl/node_name.h"
 #include "check.h"
 
-/* A nodelist change writes NAME.conf and NAME.key at most this long after NAME.nodelist. */
+/*
+ * Maximum delay between the write of NAME.nodelist and the writes of NAME.conf and NAME.key that
+ * belong to the same nodelist change.
+ */
 #define STORE_SLACK_S 10
 
 /*

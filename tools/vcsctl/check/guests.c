@@ -15,7 +15,7 @@ static bool guest_has_failed(const json_t *guest)
 		vcs_json_true(guest, "has_error"));
 }
 
-static void check_guest_list(struct check *check, const json_t *guest_list)
+static void check_guests_and_hosts(struct check *check, const json_t *guest_list)
 {
 	const json_t *guests = json_object_get(guest_list, "guests"), *entry;
 	size_t i, nr_available = 0;
@@ -72,7 +72,7 @@ void check_guests(struct check *check)
 	if (!strcmp(vcs_json_str(guest_list, "cluster"), check->conf->cluster)) {
 		guest_list_add_missing_hosts(check->ctl, guest_list);
 		guest_list_add_host_names(check->ctl, guest_list);
-		check_guest_list(check, guest_list);
+		check_guests_and_hosts(check, guest_list);
 	}
 	json_decref(guest_list);
 }

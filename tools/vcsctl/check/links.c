@@ -108,7 +108,7 @@ static bool link_replies_to_ping(const json_t *link, int size)
  * probe uses the addresses of @link, whereas the DLM's packets carry the addresses of link 0 on
  * every link. The probe therefore misses firewall rules that match only the addresses of link 0.
  */
-static bool link_drops_dlm_port(const struct check *check, const json_t *link, int number)
+static bool link_blocks_dlm_port(const struct check *check, const json_t *link, int number)
 {
 	struct sockaddr_storage from = link_addr_to_socket(&check->self->links[number]);
 	struct reach_node node;
@@ -134,8 +134,8 @@ static int link0_mtu(const struct check *check)
 }
 
 /*
- * Report the state of the links from @node to this node. Print nothing if all link states are
- * unknown: @node is then down, which other checks report.
+ * Report the state of the links from @node to this node. If all link states are unknown, print
+ * nothing: @node is down, and other checks report that.
  */
 static void check_links_from_node(struct check *check, const json_t *node)
 {
@@ -170,7 +170,7 @@ static void check_links_from_node(struct check *check, const json_t *node)
 			check_report(check, CHECK_WARN, name,
 				     "link %d (%s) does not carry packets of %d bytes, the MTU of link 0, so the DLM may be unable to use it; set the same MTU on all links",
 				     number, vcs_json_str(link, "address"), mtu);
-		else if (number && !is_witness && link_drops_dlm_port(check, link, number))
+		else if (number && !is_witness && link_blocks_dlm_port(check, link, number))
 			check_report(check, CHECK_WARN, name,
 				     "link %d (%s) drops packets to TCP port %d, so the DLM may be unable to use it; open that port in the firewalls of the link",
 				     number, vcs_json_str(link, "address"), REACH_PORT);

@@ -29,7 +29,7 @@ struct peer_link {
 
 struct network_check {
 	struct check *check;
-	/* Arrays with one entry for each of conf->nodes. */
+	/* Probe results. Each array has one entry per node, in the order of conf->nodes. */
 	struct peer_link *links;
 	struct icmp_probe *small, *large;
 };

@@ -17,7 +17,8 @@
  * direct I/O fix and @release is not older than the running kernel, because the fix could be lost
  * at the next boot.
  */
-static void report_missing_module(struct check *check, const char *release, const char *running)
+static void report_missing_patched_dlm(struct check *check, const char *release,
+				       const char *running)
 {
 	const char *loaded = dlm_loaded_version();
 	bool loses_fix = loaded && dlm_version_has_direct_io_fix(loaded) &&
@@ -28,7 +29,8 @@ static void report_missing_module(struct check *check, const char *release, cons
 		     release, loses_fix ? " after a reboot" : "", dlm_build_error_text(release));
 }
 
-static void check_loaded_module(struct check *check, const char *installed, const char *load_error)
+static void check_loaded_dlm_module(struct check *check, const char *installed,
+				    const char *load_error)
 {
 	const char *loaded = dlm_loaded_version();
 
@@ -70,9 +72,9 @@ void check_patched_dlm(struct check *check)
 		*strchr(release, '/') = '\0';
 		installed = dlm_installed_version(release);
 		if (!*installed)
-			report_missing_module(check, release, running.release);
+			report_missing_patched_dlm(check, release, running.release);
 		else if (!strcmp(release, running.release))
-			check_loaded_module(check, installed, load_error);
+			check_loaded_dlm_module(check, installed, load_error);
 	}
 	globfree(&kernels);
 }

@@ -207,8 +207,8 @@ static bool check_stalled_listeners(struct check *check)
 		cause = vcs_json_str(listener, "waiting_for");
 		age_ms = vcs_json_int(listener, "since_ms");
 		/*
-		 * Report a fault such as "tcp:2" even if it has only just begun, because vcs-dlmd
-		 * has already filtered out brief faults.
+		 * Report a fault such as "tcp:2" (no TCP connection to node 2) without delay,
+		 * because vcs-dlmd has already filtered out brief faults.
 		 */
 		if (!*cause || wait_cause_is_reported_elsewhere(cause) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
@@ -233,11 +233,11 @@ static json_t *get_status_with_wait_cause(struct check *check)
 }
 
 /*
- * Report a stall of this node. Sample the state twice, to ignore the brief waits of a join, a mount
- * or an unmount. Checking the age of "waiting_for" would not work, because that value may keep
- * changing during a stall.
+ * Report if this node is stuck waiting. Sample "waiting_for" twice, to ignore the brief waits of a
+ * join, a mount or an unmount. The age of that value cannot be used instead, because the value may
+ * keep changing during a stall.
  */
-static void check_stall(struct check *check)
+static void check_local_node_stall(struct check *check)
 {
 	const char *cause = vcs_json_str(check->cluster, "waiting_for");
 	char text[STALL_TEXT_MAX];
@@ -309,7 +309,7 @@ void check_cluster_state(struct check *check)
 	check_nonvoting_members(check, cluster);
 	check_pending_fences(check, fences, log, nodes);
 	if (!check_stalled_listeners(check))
-		check_stall(check);
+		check_local_node_stall(check);
 	check_nodelist(check);
 	check->nodes = nodes;
 	json_decref(log);

@@ -33,7 +33,7 @@ static void check_module_version(struct check *check, const char *running)
 	const char *loaded, *replaced, *installed = module_installed_version();
 	struct vcs_client *client;
 
-	/* Opening a client autoloads the module. */
+	/* vcs_client_open() autoloads the kernel module. */
 	if (vcs_client_open(&client, NULL)) {
 		check_report(check, CHECK_FAIL, "module", "%s", module_diagnose_load_failure());
 		return;
@@ -79,9 +79,9 @@ static bool files_differ(const char *first_path, const char *second_path)
 }
 
 /*
- * Returns true if @exe, a /proc/PID/exe link, is program @name, and the installed file now has
- * different contents. The "(deleted)" suffix alone is not sufficient, because reinstalling the same
- * build also deletes the old file.
+ * Returns true if the process at @exe (/proc/PID/exe) runs program @name, and the installed binary
+ * now differs from the running one. The "(deleted)" suffix alone does not show this, because
+ * reinstalling the same build also deletes the old file.
  */
 static bool executable_was_replaced(const char *exe, const char *name)
 {

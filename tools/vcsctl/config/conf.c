@@ -286,7 +286,10 @@ static bool provider_uses_key(const struct conf *conf)
 
 	if (!strcmp(conf->provider, "userbridge"))
 		return false;
-	/* A key file that exists but is unusable must fail the join, not disable authentication. */
+	/*
+	 * Count an unusable key file as present, so that the join fails instead of proceeding
+	 * without authentication.
+	 */
 	return !strcmp(conf->provider, "cman") || !lstat(conf->key_path, &st) || errno != ENOENT;
 }
 

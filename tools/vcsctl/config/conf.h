@@ -63,7 +63,7 @@ int conf_load(struct conf *conf);
 /* Like conf_load(), but stores the error message in @error instead of printing it. */
 int conf_try_load(struct conf *conf, char *error, size_t len);
 int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
-/* Free the nodes and options. The paths remain valid, so conf_load() may follow. */
+/* Free the nodes and options of @conf. Its paths stay valid, so conf_load() can be called again. */
 void conf_free(struct conf *conf);
 /* Returns true if the directory of @conf contains more than one cluster configuration. */
 bool conf_has_other_clusters(const struct conf *conf);
@@ -112,7 +112,7 @@ int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self)
 struct host {
 	char name[256];			/* empty if only an address was given */
 	char address[INET6_ADDRSTRLEN];
-	struct link_addr links[VCS_LINKS_MAX];	/* in order; the first is @address */
+	struct link_addr links[VCS_LINKS_MAX];	/* one per link; link 0 is @address */
 };
 
 /* Parse a node argument, resolving the host name if necessary. Returns an exit code. */

@@ -388,7 +388,7 @@ int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sect
 	if (!text)
 		return errno == ENOENT ? 0 : fence_conf_set_io_error(conf, error);
 	before = fence_conf_parse_text(conf, text, error);
-	/* Empty @sections mean that @nodeid is being removed, so it needs no fence device. */
+	/* If @sections is empty, @nodeid is being removed and no longer needs a fence device. */
 	was_complete = before && json_object_size(sections) && !find_unfenceable_node(conf, before);
 	config_free(before);
 	ret = fence_sections_apply(conf, &text, nodeid, sections, error);

@@ -211,8 +211,8 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 }
 
 /*
- * Returns true in the initial network namespace, or if the namespace cannot be determined. Other
- * namespaces can run further nodes on this host, so the saved node ID does not apply to them.
+ * Returns true in the initial network namespace, or if the namespace cannot be determined. The node
+ * ID saved on disk applies only there: other namespaces may run other nodes on this host.
  */
 static bool is_in_init_netns(void)
 {

@@ -24,7 +24,7 @@
 #include "vcsctl/nodelist/nodelist.h"
 #include "local.h"
 
-/* Space to reserve for the join options that "vcsctl cluster up" adds to those from NAME.conf. */
+/* Bytes reserved in the join option string for the options that "vcsctl cluster up" adds itself. */
 #define ADDED_OPTIONS_LEN	256
 
 struct disk_change {
@@ -37,8 +37,8 @@ static const char *disk_state_name(enum vcs_disk_state state)
 	return state == VCS_DISK_STATE_ACTIVE ? "active" : vcs_disk_state_suffix(state) + 1;
 }
 
-static int set_lagging_member_wait_reason(struct change *change, uint32_t nodeid, const char *wwid,
-					  bool replied)
+static int set_wait_reason_for_member(struct change *change, uint32_t nodeid, const char *wwid,
+				      bool replied)
 {
 	const char *node = get_node_label(change, nodeid);
 	int state = conf_disk_state(&change->conf, wwid);
@@ -93,7 +93,7 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 
 	config_digest_compute(&own, &change->conf, true);
 	if (!own.disks_are_applied)
-		return set_lagging_member_wait_reason(change, change->nodelist.self, wwid, true);
+		return set_wait_reason_for_member(change, change->nodelist.self, wwid, true);
 	digest_exchange_init(&exchange, change->ctl->client, &change->conf, change->nodelist.self);
 	for (size_t i = 0; i < exchange.nr; i++)
 		if (exchange.peers[i].nodeid != exchange.local &&
@@ -101,8 +101,8 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 			exchange.peers[nr++] = exchange.peers[i];
 	exchange.nr = nr;
 	/*
-	 * Check for fences only after listing the peers. A member that fails after this check is
-	 * then still in the peer list, so its missing reply causes a retry.
+	 * Check for pending fences only after building the peer list. If a member fails after the
+	 * check, it is still in the list, so its missing reply causes a retry.
 	 */
 	if (check_no_fence_is_pending(change))
 		return CHANGE_RETRY;
@@ -112,8 +112,8 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
 		if (!peer->replied ||
 		    peer->digest.items[CONFIG_ITEM_OPTIONS] != own.items[CONFIG_ITEM_OPTIONS])
-			return set_lagging_member_wait_reason(change, peer->nodeid, wwid,
-							      peer->replied);
+			return set_wait_reason_for_member(change, peer->nodeid, wwid,
+							  peer->replied);
 	return VCSCTL_OK;
 }
 
@@ -165,8 +165,8 @@ static int check_disk_list_limits(const struct conf *conf, const struct disk_cha
 }
 
 /*
- * Reload NAME.conf. Returns CHANGE_RETRY until this node has stored the current nodelist, because
- * the file may have an outdated disk list until then.
+ * Reload NAME.conf. Returns CHANGE_RETRY if this node has not yet written the current nodelist to
+ * disk, because the disk list in NAME.conf may then be outdated.
  */
 static int reload_conf_if_nodelist_stored(struct change *change)
 {

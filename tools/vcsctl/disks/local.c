@@ -137,8 +137,8 @@ static bool query_reserve_module_disk(const struct conf *conf, const char *wwid,
 }
 
 /*
- * Returns true if the kernel has applied the state in @disk. In state REMOVING, the disk must also
- * be unused. If the disk is being added, this node's key must also be registered on it.
+ * Returns true if this node has applied @disk->state: the kernel has the same state, the disk is
+ * unused in state REMOVING, and this node's key is registered if the disk is active or being added.
  */
 static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk *disk)
 {

@@ -12,8 +12,8 @@
 bool disk_is_in_use(const char *wwid);
 /*
  * Returns true if this node is ready for the next change of the disk list in @conf: the kernel has
- * that list, this node's key is registered on each disk that is being added, and no disk that is
- * being removed is in use. Also returns true if this node does not use reservation fencing.
+ * that list, this node's key is registered on each disk that is active or being added, and no disk
+ * that is being removed is in use. Also returns true if this node does not use reservation fencing.
  */
 bool disk_list_is_applied(const struct conf *conf);
 

@@ -151,7 +151,7 @@ static int send_fence_confirmation(struct vcsctl *ctl, const char *cluster, uint
 	return vcsctl_send_request(ctl);
 }
 
-/* Run the safety checks, then confirm only the fences of the incarnations listed in @shown. */
+/* Run the safety checks, then confirm only the pending fences that the prompt listed (@shown). */
 static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			  const json_t *shown)
 {

@@ -44,7 +44,7 @@ struct liveness {
 	char *write_script;	/* shell script that counts writable disks; NULL to ping */
 };
 
-#define DISKS_MAX	125	/* the count is an exit status, and the shell reserves 126 and up */
+#define DISKS_MAX	125	/* the disk count is returned as an exit status; 126+ is reserved */
 
 /*
  * A node that is fenced by a SCSI reservation can still read, so the test must write. The script
@@ -100,8 +100,8 @@ static int liveness_init(struct liveness *liveness, bool disks)
 	return VCSCTL_OK;
 }
 
-static int liveness_measure_writes(const struct liveness *liveness, const int *selected,
-				   int *scores)
+static int liveness_test_write_access(const struct liveness *liveness, const int *selected,
+				      int *scores)
 {
 	size_t i;
 
@@ -121,7 +121,7 @@ static int liveness_measure_writes(const struct liveness *liveness, const int *s
 	return VCSCTL_OK;
 }
 
-static int liveness_measure_pings(const struct conf *conf, const int *selected, int *scores)
+static int liveness_ping_nodes(const struct conf *conf, const int *selected, int *scores)
 {
 	struct icmp_probe nodes[CONF_NODES_MAX] = { 0 };
 	size_t i;
@@ -138,8 +138,8 @@ static int liveness_measure_pings(const struct conf *conf, const int *selected, 
 
 static int liveness_measure(const struct liveness *liveness, const int *selected, int *scores)
 {
-	return liveness->write_script ? liveness_measure_writes(liveness, selected, scores) :
-					liveness_measure_pings(liveness->conf, selected, scores);
+	return liveness->write_script ? liveness_test_write_access(liveness, selected, scores) :
+					liveness_ping_nodes(liveness->conf, selected, scores);
 }
 
 static bool liveness_is_restored(const struct liveness *liveness, const struct conf_node *node)
@@ -175,9 +175,7 @@ struct fence_test {
 	struct target *target;
 	const struct device *device;	/* selected device; see next_device_under_test() */
 	uint64_t took_ms;		/* how long the agents took to fence the node */
-	/*
-	 * Tags the records that mark devices as distrusted, so that the test removes only its own.
-	 */
+	/* ID stored in the distrust records that this test adds, so that it removes no others. */
 	char record_id[DISTRUST_INCARNATION_SIZE];
 	struct liveness liveness;
 	/* Liveness scores before and after the fence, indexed like conf.nodes. */
@@ -374,7 +372,7 @@ static int restore_power_or_print_hint(struct fence_test *test, const struct dev
  * After a passed test, allow a distrusted @device to be used for fencing again. vcs-fenced
  * propagates the change to the other nodes (safety.rst, S10).
  */
-static void clear_distrust(const struct fence_test *test, const struct device *device)
+static void clear_device_distrust(const struct fence_test *test, const struct device *device)
 {
 	const char *known = distrust_lookup(test->cluster, test->node->nodeid, device);
 	char incarnation[DISTRUST_INCARNATION_SIZE];
@@ -415,8 +413,9 @@ static void remove_provisional_distrust(const struct fence_test *test)
 }
 
 /*
- * Check which hosts lost power. If the check passes, undo add_provisional_distrust(). @agents_ret
- * is the result of running the agents. Returns the result of the test.
+ * Check that the power devices affected only the target, and if so, undo
+ * add_provisional_distrust(). @agents_ret is the result of running the fence agents. Returns an
+ * exit code.
  */
 static int verify_power_devices(struct fence_test *test, int agents_ret)
 {
@@ -446,7 +445,7 @@ static void set_termination_signal_handler(sighandler_t handler)
  * on. Run the action "on" even if an agent failed, because the agent's device may have cut the
  * power anyway.
  */
-static int fence_target_and_restore(struct fence_test *test)
+static int fence_and_restore_target(struct fence_test *test)
 {
 	const struct device *device, *last = NULL;
 	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
@@ -476,7 +475,7 @@ static int fence_target_and_restore(struct fence_test *test)
 	if (ret)
 		return ret;
 	for_each_tested_device(device, test) {
-		clear_distrust(test, device);
+		clear_device_distrust(test, device);
 		ret = ret ?: test_record_save(test->cluster, test->node->nodeid,
 					      device_digest(device));
 	}
@@ -487,7 +486,7 @@ static int fence_target_and_restore(struct fence_test *test)
  * Select the device called @name. If @name is NULL, select a distrusted device if there is one, or
  * else the least recently tested device.
  */
-static int choose_device(struct fence_test *test, const char *name)
+static int choose_device_to_test(struct fence_test *test, const char *name)
 {
 	const struct device *device = test->target->devices;
 	time_t when, oldest = 0;
@@ -606,7 +605,7 @@ static int target_prepare_for_fence(struct fence_test *test)
 	       measure_baseline_liveness(test);
 }
 
-static int find_local_and_target(struct fence_test *test, uint32_t nodeid)
+static int find_local_and_target_nodes(struct fence_test *test, uint32_t nodeid)
 {
 	const struct conf *conf = &test->conf;
 
@@ -624,7 +623,7 @@ static int find_local_and_target(struct fence_test *test, uint32_t nodeid)
 	return VCSCTL_OK;
 }
 
-/* Load the node's fence devices into @test->target. With @optional, the node may have none. */
+/* Load the node's fence devices into @test->target. Having none is an error unless @optional. */
 static int load_target_devices(struct fence_test *test, bool optional)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -646,12 +645,12 @@ static int load_target_devices(struct fence_test *test, bool optional)
 
 static int run_fence_device_test(struct fence_test *test, const char *device, bool yes)
 {
-	int ret = choose_device(test, device);
+	int ret = choose_device_to_test(test, device);
 
 	if (!ret && !yes)
 		ret = prompt_for_fence_test(test);
 	ret = ret ?: fence_test_acquire_lock() ?: measure_baseline_liveness(test) ?:
-	      target_prepare_for_fence(test) ?: fence_target_and_restore(test);
+	      target_prepare_for_fence(test) ?: fence_and_restore_target(test);
 	if (ret)
 		return ret;
 	printf("%s: %s %s again; the fence test passed and was recorded%s\n", test->cluster,
@@ -670,7 +669,7 @@ static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t node
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	conf_locate(&test.conf, cluster);
 	test.label = node_label(ctl, cluster, nodeid);
-	ret = conf_load(&test.conf) ?: find_local_and_target(&test, nodeid);
+	ret = conf_load(&test.conf) ?: find_local_and_target_nodes(&test, nodeid);
 	reservations = !ret && cluster_uses_reservations(ctl, cluster);
 	if (!ret && !(reservations && device && !strcmp(device, RESERVE_METHOD)))
 		ret = load_target_devices(&test, reservations && !device);

@@ -134,9 +134,9 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 		}
 	}
 	/*
-	 * Each peer whose journal ID is unknown may account for one active journal. Make no such
-	 * allowance if a missing node has the filesystem mounted, because that node could be the
-	 * writer.
+	 * Tolerate one unexplained active journal for each live peer whose journal ID is unknown.
+	 * Tolerate none if a missing node has the filesystem mounted, because that node could be
+	 * the writer.
 	 */
 	peers.tolerated = used_by_missing_node ? 0 : unidentified;
 	return peers;
@@ -259,7 +259,10 @@ static int local_journal_id(const char *lock_table)
 	return atoi(text);
 }
 
-/* Returns a node outside this partition that has written a heartbeat since @before, or 0. */
+/*
+ * Returns the ID of a node that has written a disk heartbeat since @before was read, and is neither
+ * the local node nor a live peer. Returns 0 if there is none.
+ */
 static uint32_t find_heartbeat_outside_partition(struct disk *disk,
 						 const struct heartbeat_block *before,
 						 const struct cluster_snapshot *snapshot)
@@ -465,7 +468,7 @@ static int examine_devices(struct device_scan *scan, const struct journal_watch 
  * entry. Checking that the device exists is not enough: the device may have no medium, or its name
  * may now belong to another disk.
  */
-static bool flag_unavailable_fstab_entry(const char *source, dev_t device, void *arg)
+static bool record_fstab_device_if_missing(const char *source, dev_t device, void *arg)
 {
 	struct device_scan *scan = arg;
 	size_t i;
@@ -493,7 +496,7 @@ int journal_activity_find(const struct journal_watch *watch, struct journal_acti
 			snprintf(activity->unreadable, sizeof(activity->unreadable), "%s",
 				 basename(scan.sysfs.gl_pathv[i]));
 	if (!err)
-		gfs2_fstab_find(flag_unavailable_fstab_entry, &scan);
+		gfs2_fstab_find(record_fstab_device_if_missing, &scan);
 	free(scan.states);
 	globfree(&scan.sysfs);
 	return err;

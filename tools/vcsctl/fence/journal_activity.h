@@ -22,8 +22,8 @@ struct journal_peers {
 	/* A live peer that has the filesystem mounted, but whose journal ID is unknown; or 0. */
 	uint32_t unidentified_node;
 	/*
-	 * How many journals not in @journals may be active, because some peers' journal IDs are
-	 * unknown.
+	 * Number of journals outside @journals that may be active without counting as an unknown
+	 * writer. Nonzero only if the journal IDs of some live peers are unknown.
 	 */
 	unsigned int tolerated;
 };
@@ -50,7 +50,10 @@ struct journal_watch {
 	unsigned int seconds;
 	/* Cluster state, used to ignore the writes of live peers. NULL if no peer may write. */
 	const struct cluster_snapshot *snapshot;
-	/* Optional output. Maps each filesystem name to whether its journals could be located. */
+	/*
+	 * Optional output: a JSON object that maps each filesystem name to true if its journals
+	 * were found on the disk, otherwise to false.
+	 */
 	json_t *found;
 };
 
@@ -59,7 +62,7 @@ struct journal_activity {
 	/* Lock table of a filesystem in which an unknown node is writing to journal @journal. */
 	char active[GFS2_LOCKNAME_LEN];
 	unsigned int journal;
-	/* The ID of the node, if @active was detected by a disk heartbeat alone; otherwise 0. */
+	/* The writer's node ID if only its disk heartbeat revealed it; otherwise 0. */
 	uint32_t heartbeat_node;
 	/* A live peer whose journal ID is unknown, and which may own @journal; 0 if none. */
 	uint32_t possible_owner;

@@ -63,7 +63,7 @@ struct override {
 	bool fence_conf_outdated;
 	/* For at least one node, the fence devices did not confirm the power-off. */
 	bool unverified;
-	/* For each of @nodes, whether this command called declared_off_add(); undone on failure. */
+	/* For each of @nodes, whether this command recorded it as off; undone on failure. */
 	bool recorded[VCS_NODELIST_MAX_NODES];
 };
 
@@ -383,8 +383,8 @@ static int fence_nodes(struct override *override)
 	return ret;
 }
 
-static int fail_node_address_active(const struct override *override, const struct conf_node *node,
-				    const char *activity)
+static int fail_node_active_on_network(const struct override *override,
+				       const struct conf_node *node, const char *activity)
 {
 	char address[INET6_ADDRSTRLEN], evidence[256];
 
@@ -422,7 +422,7 @@ static int check_no_packets_from_nodes(const struct override *override,
 		if (!ret && fds[i].revents) {
 			snprintf(activity, sizeof(activity), "is sending packets to this host (%s)",
 				 packet_describe_sender(fds[i].fd, sender));
-			ret = fail_node_address_active(override, &targets[i], activity);
+			ret = fail_node_active_on_network(override, &targets[i], activity);
 		}
 		if (fds[i].fd >= 0)
 			close(fds[i].fd);
@@ -454,7 +454,7 @@ static int check_no_network_activity(const struct override *override)
 	if (found < 0)
 		ret = vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-found));
 	else if (found)
-		ret = fail_node_address_active(override, &targets[found - 1], "replies to ping");
+		ret = fail_node_active_on_network(override, &targets[found - 1], "replies to ping");
 	else
 		ret = check_no_packets_from_nodes(override, targets, nr);
 	free(targets);
@@ -498,8 +498,8 @@ static int check_no_unknown_gfs2_writer(const struct override *override,
  * not in @found. Otherwise returns NULL. Also returns NULL if this node uses the lockspace too:
  * since this node has no GFS2 disk for it, the lockspace must belong to another DLM application.
  */
-static const char *get_lockspace_if_disk_missing(const struct cluster_snapshot *snapshot,
-						 const json_t *member, const json_t *found)
+static const char *lockspace_name_if_disk_missing(const struct cluster_snapshot *snapshot,
+						  const json_t *member, const json_t *found)
 {
 	int64_t local = vcs_json_int(snapshot->cluster, "local_node");
 	const char *name = member_lockspace_name(member);
@@ -517,8 +517,8 @@ static const char *get_lockspace_if_disk_missing(const struct cluster_snapshot *
 }
 
 /* Refuse if a missing node has mounted a filesystem whose disk this host does not have. */
-static int check_missing_nodes_use_visible_disks(const struct override *override,
-						 const json_t *found)
+static int check_remote_mounts_have_visible_disks(const struct override *override,
+						  const json_t *found)
 {
 	const struct cluster_snapshot *snapshot = &override->snapshot;
 	const json_t *member;
@@ -527,7 +527,7 @@ static int check_missing_nodes_use_visible_disks(const struct override *override
 	size_t i;
 
 	json_array_foreach(snapshot->groups, i, member) {
-		name = get_lockspace_if_disk_missing(snapshot, member, found);
+		name = lockspace_name_if_disk_missing(snapshot, member, found);
 		nodeid = vcs_json_int(member, "nodeid");
 		if (name && !snapshot_node_is_live_peer(snapshot, nodeid) &&
 		    strcmp(vcs_json_str(member, "group_phase"), "left"))
@@ -548,7 +548,7 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 	size_t i;
 
 	json_array_foreach(override->snapshot.groups, i, member) {
-		name = get_lockspace_if_disk_missing(&override->snapshot, member, found);
+		name = lockspace_name_if_disk_missing(&override->snapshot, member, found);
 		if (name)
 			json_object_set_new(found, name, json_null());
 	}
@@ -613,7 +613,7 @@ static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
  * journal stays clean until its first commit, and overwriting a file with fdatasync() does not
  * force a commit.
  */
-static int check_journals_for_commit_interval(const struct override *override)
+static int watch_journals_for_one_commit_interval(const struct override *override)
 {
 	if (cluster_uses_vcs_dlm(&override->snapshot))
 		fprintf(stderr,
@@ -626,10 +626,9 @@ static int check_journals_for_commit_interval(const struct override *override)
 
 /*
  * Check the journals for writers, then power off the nodes. If the fence devices do not confirm the
- * power-off, also check the mounts of the missing nodes, and watch the journals for longer. After a
- * confirmed power-off, skip the check of the mounts. That check requires this host to see a GFS2
- * disk for each lockspace of a missing node, so it can fail on a lockspace that does not belong to
- * GFS2.
+ * power-off, also check that this host sees the disks that the missing nodes have mounted, and
+ * watch the journals for longer. The disk check is skipped after a confirmed power-off, because it
+ * can mistake another application's lockspace for a GFS2 filesystem.
  */
 static int verify_no_writers_then_fence(struct override *override)
 {
@@ -639,11 +638,11 @@ static int verify_no_writers_then_fence(struct override *override)
 	bool sees_gfs2 = json_object_size(found);
 
 	if (!ret && override->unverified)
-		ret = check_missing_nodes_use_visible_disks(override, found);
+		ret = check_remote_mounts_have_visible_disks(override, found);
 	if (!ret)
 		report_unchecked_filesystems(override, found);
 	if (!ret && override->unverified && sees_gfs2)
-		ret = check_journals_for_commit_interval(override);
+		ret = watch_journals_for_one_commit_interval(override);
 	json_decref(found);
 	return ret;
 }

@@ -20,9 +20,8 @@
 #include "test_common.h"
 
 /*
- * The test fails if the target resets sooner than this. In that case, either the watchdog did not
- * cause the reset, or the watchdog expires so early that it could also reset a node that still
- * holds its lease.
+ * Minimum acceptable time until the watchdog resets the target. An earlier reset either has another
+ * cause, or shows that the watchdog could also reset a node that still holds its lease.
  */
 #define RESET_MIN_MS		((VCS_RESERVE_WATCHDOG_S - 2) * 1000)
 #define RESET_TIMEOUT_S		60	/* WATCHDOG_DEAD_MS plus time for a reboot */
@@ -30,8 +29,8 @@
 #define SSH_RETRY_S		5
 #define FENCE_POLL_US		100000
 /*
- * If the fence has wrongly removed another node's key, that node reboots and drops out of the view
- * within this time.
+ * How long to wait before checking that the other members survived. A node whose key was wrongly
+ * removed by the fence reboots and drops out of the view within this time.
  */
 #define SETTLE_S		6
 /* The digest for test_record_save(); reservations have no device settings to hash. */

@@ -24,7 +24,7 @@
 /* Remote commands use the administrator's ssh login; the cluster key grants no shell access. */
 
 #define SSH			"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
-#define REMOTE_TIMEOUT_MS	180000	/* multipath may retry I/O for a minute */
+#define REMOTE_TIMEOUT_MS	180000	/* allows for a minute of multipath retries */
 
 static int spawn_and_wait(const char *const *argv)
 {

@@ -20,7 +20,7 @@ int remote_run(const struct conf_node *node, bool is_local, const char *command)
 time_t test_record_get_time(const char *cluster, uint32_t nodeid, uint64_t digest);
 void test_record_delete(const char *cluster, uint32_t nodeid, uint64_t digest);
 
-/* The remaining functions return an exit code. */
+/* All functions below return a vcsctl exit code. */
 
 int test_record_save(const char *cluster, uint32_t nodeid, uint64_t digest);
 /* Fail if the cluster is inquorate, or would become inquorate without the target. */

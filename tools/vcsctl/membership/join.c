@@ -77,7 +77,7 @@ static bool node_has_storage_fence_device(const struct config *config, const cha
 	return found;
 }
 
-/* Checks the storage fence devices of all nodes, because the local node ID may still be unknown. */
+/* Look at every node in fence.conf, because the local node ID may not be known yet. */
 static bool any_node_has_storage_fence_device(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -193,7 +193,10 @@ static const struct {
 
 #define TIMEOUT_LOG_LINES 8
 
-/* Print the provider's recent log entries for this join. Returns true if a node was refused. */
+/*
+ * Print the provider's recent log entries for this join. Returns true if the log contains a
+ * "refused" entry.
+ */
 static bool print_provider_log(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
@@ -225,7 +228,7 @@ static bool print_provider_log(struct vcsctl *ctl, const char *cluster)
 	return refused;
 }
 
-static void print_timeout_causes(const char *provider)
+static void print_join_timeout_causes(const char *provider)
 {
 	size_t i;
 
@@ -244,7 +247,7 @@ static void explain_join_timeout(struct vcsctl *ctl, const struct join_request *
 	if (!strcmp(vcs_json_str(cluster, "waiting_for"), "view")) {
 		fprintf(stderr, "This node has not joined or formed a cluster yet.\n");
 		if (!print_provider_log(ctl, join->cluster))
-			print_timeout_causes(join->provider);
+			print_join_timeout_causes(join->provider);
 		fprintf(stderr, "See \"vcsctl log %s\" for details.\n", join->cluster);
 	}
 	json_decref(cluster);
@@ -362,9 +365,9 @@ static int report_join_error(const struct join_request *join, const struct vcs_e
 	const char *where = config_error_location(join, e->text);
 
 	/*
-	 * EEXIST means that the cluster was already joined with different options. Only warn if a
-	 * nodelist change may have rewritten NAME.conf since that join, or if @join->adopt_existing
-	 * is set.
+	 * EEXIST means that this node has already joined with different options. Treat that as a
+	 * warning, not an error, if a nodelist change may have rewritten NAME.conf since that join,
+	 * or if @join->adopt_existing is set.
 	 */
 	if (e->err == EEXIST && join->conf &&
 	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {

@@ -26,7 +26,10 @@ struct join_request {
 void join_add_options(const struct vcsctl *ctl, struct join_request *join, const char *options);
 bool join_has_option(const struct join_request *join, const char *key);
 struct bootstrap_nodes conf_to_bootstrap_nodes(const struct conf *conf);
-/* Fail if @list, which comes from @source, omits a former member. Returns an exit code. */
+/*
+ * Fail if the node list @list omits a former member of the cluster. @source names the list's origin
+ * in the error message. Returns an exit code.
+ */
 int check_no_former_member_is_omitted(const char *cluster, const char *source,
 				      const struct bootstrap_nodes *list);
 /* Join, wait if requested, and print the result. Returns an exit code. */

@@ -74,7 +74,7 @@ static void service_set_status(const char *status, const char *reason)
 	sd_notifyf(0, "STATUS=%s", text);
 }
 
-static void service_on_log(const json_t *event)
+static void service_on_join_log_entry(const json_t *event)
 {
 	const char *text = vcs_json_str(event, "text");
 
@@ -170,7 +170,7 @@ static int service_run(struct vcsctl *ctl, struct join_request *join, const stru
 
 	join->seconds = 0;
 	join->signals = spec.signals;
-	join->on_log = service_on_log;
+	join->on_log = service_on_join_log_entry;
 	join->adopt_existing = true;
 	join->on_wakeup = spec.on_wakeup;
 	setvbuf(stdout, NULL, _IOLBF, 0);
