@@ -14,9 +14,9 @@
  */
 struct cluster_lock {
 	struct vcs_listener *listener;	/* NULL unless the lock is held */
-	uint32_t holder;		/* holder's node ID; 0 until the first start() */
+	uint32_t holder;		/* holder's node ID; 0 until the group has started */
 	bool is_local;
-	struct vcs_error ended;		/* the error passed to ended(), if it was called */
+	struct vcs_error ended;		/* why the listener was ended; zeroed until then */
 	int release_fd;			/* eventfd that tells @thread to exit */
 	pthread_t thread;
 };

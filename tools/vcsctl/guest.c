@@ -271,7 +271,7 @@ static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_r
 	return ret;
 }
 
-static const char *guest_name_arg(const struct vcsctl *ctl, int argc, char **argv)
+static const char *guest_parse_name_arg(const struct vcsctl *ctl, int argc, char **argv)
 {
 	if (argc - optind != 1)
 		vcsctl_usage(ctl, "specify exactly one guest, by its libvirt domain name");
@@ -303,9 +303,12 @@ static int guest_resolve_host(struct vcsctl *ctl, const char *node, uint32_t *no
 	return ret;
 }
 
-/* Send request @verb and wait until it is applied. @prefer names the preferred host, if any. */
-static int guest_request_change(struct vcsctl *ctl, const char *verb, const char *name,
-				const char *prefer)
+/*
+ * Send the request @verb to vcs-guestd, and wait until it has taken effect. @prefer names the
+ * guest's preferred host, or is NULL.
+ */
+static int guest_request_and_wait(struct vcsctl *ctl, const char *verb, const char *name,
+				  const char *prefer)
 {
 	uint32_t nodeid = 0;
 	int ret = VCSCTL_OK;
@@ -320,7 +323,7 @@ static int guest_add_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	const char *prefer = guest_parse_prefer_option(ctl, argc, argv);
 
-	return guest_request_change(ctl, "add", guest_name_arg(ctl, argc, argv), prefer);
+	return guest_request_and_wait(ctl, "add", guest_parse_name_arg(ctl, argc, argv), prefer);
 }
 
 const struct vcsctl_cmd cmd_guest_add = {
@@ -339,12 +342,12 @@ const struct vcsctl_cmd cmd_guest_add = {
 static int guest_set_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	const char *prefer = guest_parse_prefer_option(ctl, argc, argv);
-	const char *name = guest_name_arg(ctl, argc, argv);
+	const char *name = guest_parse_name_arg(ctl, argc, argv);
 
 	if (!prefer)
 		vcsctl_usage(ctl,
 			     "specify --prefer NODE, the guest's preferred host, or --prefer 0 for none");
-	return guest_request_change(ctl, "prefer", name, prefer);
+	return guest_request_and_wait(ctl, "prefer", name, prefer);
 }
 
 const struct vcsctl_cmd cmd_guest_set = {
@@ -359,7 +362,7 @@ const struct vcsctl_cmd cmd_guest_set = {
 static int guest_remove_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	return guest_request_change(ctl, "remove", guest_name_arg(ctl, argc, argv), NULL);
+	return guest_request_and_wait(ctl, "remove", guest_parse_name_arg(ctl, argc, argv), NULL);
 }
 
 const struct vcsctl_cmd cmd_guest_remove = {
@@ -399,8 +402,8 @@ static bool json_field_differs(const json_t *a, const json_t *b, const char *key
 }
 
 /*
- * Print the guests whose status changed from @before to @now. Only the guests that were on this
- * host at the start of the drain (@first) are considered.
+ * Print each guest whose status differs between the guest lists @before and @now. Skip the guests
+ * that were not on this host in @first, the list from the start of the drain.
  */
 static void print_drain_progress(struct vcsctl *ctl, const json_t *first, const json_t *before,
 				 const json_t *now)
@@ -499,7 +502,7 @@ static int drain_begin(struct vcsctl *ctl, json_t **guest_list)
 	"the drain is incomplete; run this command again, or restart vcs-guestd to cancel the drain"
 
 /* Prompt to shut down guests that failed to migrate despite a successful dry run. */
-static int prompt_for_guest_shutdown(struct vcsctl *ctl, const json_t *guest_list)
+static int prompt_to_shut_down_stuck_guests(struct vcsctl *ctl, const json_t *guest_list)
 {
 	const char *name, *message;
 	json_t *entry;
@@ -544,7 +547,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 					  "drain cancelled because vcs-guestd restarted; run this command again");
 		if (!ctl->json)
 			print_drain_progress(ctl, first, before, now);
-		ret = ret ?: prompt_for_guest_shutdown(ctl, now);
+		ret = ret ?: prompt_to_shut_down_stuck_guests(ctl, now);
 		json_decref(before);
 		before = now;
 	}
@@ -554,8 +557,8 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 }
 
 /*
- * Fail if this node's leave would cost the cluster its quorum, which would block the I/O of the
- * guests on the other hosts.
+ * Fail if the cluster would lose quorum when this node leaves. Losing quorum would block the I/O of
+ * the guests on the other hosts.
  */
 static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
 {
@@ -575,7 +578,10 @@ static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
 	return ret;
 }
 
-/* Warn if the kernel that boots next lacks the modules. On a terminal, ask whether to continue. */
+/*
+ * Warn if the VCS modules are not installed for the kernel that boots next. On a terminal, also ask
+ * whether to continue, unless @forced is set.
+ */
 static int check_next_kernel_has_modules(bool forced)
 {
 	const char *release = next_kernel_without_modules(), *input;
@@ -626,7 +632,7 @@ static void release_drain_lock(struct vcsctl *ctl, const char *cluster, struct c
 		usleep(GUEST_POLL_US);
 }
 
-static int drain_host(struct vcsctl *ctl, const char *cluster, bool forced)
+static int drain_guests_and_unmount(struct vcsctl *ctl, const char *cluster, bool forced)
 {
 	int ret = VCSCTL_OK;
 
@@ -658,7 +664,7 @@ static int drain_main(struct vcsctl *ctl, int argc, char **argv)
 	ret = check_next_kernel_has_modules(forced);
 	if (!ret && !forced)
 		ret = take_drain_lock_and_check_quorum(ctl, cluster, &lock);
-	ret = ret ?: drain_host(ctl, cluster, forced);
+	ret = ret ?: drain_guests_and_unmount(ctl, cluster, forced);
 	release_drain_lock(ctl, cluster, &lock);
 	ret = ret ?: vcsctl_leave(ctl, cluster);
 	if (!ret)

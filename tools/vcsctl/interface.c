@@ -17,7 +17,7 @@
 #define LACP_SLOW_MS	90000
 #define LACP_REMEDY	"run \"vcsctl cluster set failure_timeout=4000\""
 
-/* An interface, followed by all interfaces below it. */
+/* A network interface and its lower devices, such as a VLAN, its bond and the bond's ports. */
 struct stack {
 	size_t nr;
 	char names[STACK_MAX][IF_NAMESIZE];
@@ -76,7 +76,7 @@ static uint32_t bond_read_u32(const char *name, const char *setting)
 	return strtoul(value, NULL, 10);
 }
 
-/* Returns the worst-case failover time of bond @name. @remedy says how to shorten that time. */
+/* Returns the worst-case failover time of bond @name. Sets @remedy to advice on shortening it. */
 static uint32_t bond_failover_ms(const char *name, const char *mode, const char **remedy)
 {
 	uint32_t arp_interval = bond_read_u32(name, "arp_interval");

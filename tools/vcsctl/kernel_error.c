@@ -43,7 +43,10 @@ const char *vcsctl_saved_attr_text(enum vcs_attr attr)
 	return attr_texts[attr] ?: "";
 }
 
-/* Translate an attribute name at the start of @text into @buf. Returns the bytes consumed. */
+/*
+ * If the error message @text starts with an attribute name, write the name's replacement to @buf.
+ * Returns the length of the name, or 0 if there is none.
+ */
 static size_t translate_attr_prefix(const char *text, char *buf, size_t len)
 {
 	const char *value;

@@ -42,7 +42,7 @@ static const char *subcommand_name(const struct vcsctl_cmd *cmd)
 	return space ? space + 1 : "";
 }
 
-static bool command_starts_with(const struct vcsctl_cmd *cmd, const char *word)
+static bool command_first_word_is(const struct vcsctl_cmd *cmd, const char *word)
 {
 	size_t len = strcspn(cmd->name, " ");
 
@@ -55,7 +55,7 @@ static const struct vcsctl_cmd *find_command(const char *word, const char *subco
 	const struct vcsctl_cmd *cmd;
 
 	for (size_t pos = 0; (cmd = next_command(&pos));)
-		if (command_starts_with(cmd, word) && !strcmp(subcommand_name(cmd), subcommand))
+		if (command_first_word_is(cmd, word) && !strcmp(subcommand_name(cmd), subcommand))
 			return cmd;
 	return NULL;
 }
@@ -65,7 +65,7 @@ static bool has_subcommands(const char *word)
 	const struct vcsctl_cmd *cmd;
 
 	for (size_t pos = 0; (cmd = next_command(&pos));)
-		if (command_starts_with(cmd, word) && *subcommand_name(cmd))
+		if (command_first_word_is(cmd, word) && *subcommand_name(cmd))
 			return true;
 	return false;
 }
@@ -92,7 +92,7 @@ static void print_subcommands(const char *noun, FILE *out)
 
 	fprintf(out, "usage: vcsctl %s SUBCOMMAND [ARGUMENTS]\n\n", noun);
 	for (size_t pos = 0; (cmd = next_command(&pos));)
-		if (command_starts_with(cmd, noun))
+		if (command_first_word_is(cmd, noun))
 			fprintf(out, "  %-8s  %s\n", subcommand_name(cmd), cmd->summary);
 	fprintf(out, "\nRun \"vcsctl help %s SUBCOMMAND\" for details.\n", noun);
 }
@@ -219,7 +219,7 @@ static void print_version(void)
 	printf("vcsctl %s\nmodule %s\n", VCS_VERSION, *loaded ? loaded : "not loaded");
 }
 
-/* @argv[0] is the first argument after the program name. */
+/* Find and run the command in @argv, which does not include the program name. */
 static int dispatch_command(int argc, char **argv)
 {
 	const struct vcsctl_cmd *cmd = find_command(argv[0], "");

@@ -12,16 +12,16 @@ bool modules_are_installed(const char *release);
  * kernel and lacks the modules. Otherwise, returns NULL.
  */
 const char *next_kernel_without_modules(void);
-/* Return the version of the loaded or the installed module, or "" if there is none. */
+/* Return the version of the loaded or the installed vcs.ko, or "" if there is none. */
 const char *module_loaded_version(void);
 const char *module_installed_version(void);
 /* Whether module @name is loaded, and its srcversion differs from that of the installed file. */
 bool module_differs_from_installed_file(const char *name);
 /* Load module @name. Returns NULL on success, or else the cause of the failure and its remedy. */
 const char *module_try_load(const char *name);
-/* Explain why the module is not loaded, and how to fix that. */
+/* Returns a message that says why vcs.ko is not loaded, and what to do. May run modprobe. */
 const char *module_diagnose_load_failure(void);
-/* Explain that the module is not installed for @release, and how to fix that. */
+/* Returns an error message and remedy for a vcs.ko that is not installed for kernel @release. */
 const char *module_not_installed_text(const char *release);
 
 /* Whether the package that builds the patched DLM is installed. */
@@ -33,7 +33,7 @@ bool dlm_package_is_installed(void);
  */
 const char *dlm_loaded_version(void);
 const char *dlm_installed_version(const char *release);
-/* Explain why the patched DLM is not installed for @release, and how to fix that. */
+/* Returns the patched DLM's build error for kernel @release, or else advice on how to build it. */
 const char *dlm_build_error_text(const char *release);
 
 #endif

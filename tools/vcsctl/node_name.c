@@ -26,12 +26,13 @@ struct known_node {
 	bool is_tombstone;		/* removed; its name and address may have been reused */
 	char name[NAME_SIZE];		/* "" if unknown */
 	char address[INET6_ADDRSTRLEN];	/* "" if unknown */
-	uint32_t conflicting_id;	/* see find_conflicting_id(); 0 if none */
+	/* Other node ID that the nodelist has for this address, or 0. */
+	uint32_t conflicting_id;
 	char label[NAME_SIZE];
 	char label_with_id[NAME_SIZE + sizeof(" (ID 4294967295)")];
 };
 
-/* The nodes of one cluster. */
+/* The cached names and addresses of one cluster's nodes. */
 struct node_directory {
 	struct node_directory *next;
 	char *key;			/* cluster name or path, as passed by the caller */
@@ -86,7 +87,8 @@ static void name_cache_add_conf(struct node_directory *dir, const struct conf *c
 }
 
 /* If @nodelist assigns the address of @node to a different node ID, returns that ID; else 0. */
-static uint32_t find_conflicting_id(const struct nodelist *nodelist, const struct conf_node *node)
+static uint32_t find_other_nodeid_for_address(const struct nodelist *nodelist,
+					      const struct conf_node *node)
 {
 	const struct nodelist_entry *entry;
 	uint32_t other = 0;
@@ -120,7 +122,7 @@ static void name_cache_add_nodelist(struct node_directory *dir, const struct nod
 	}
 	for (size_t i = 0; i < conf->nr_nodes; i++)
 		known_node_get_or_add(dir, conf->nodes[i].nodeid)->conflicting_id =
-			find_conflicting_id(nodelist, &conf->nodes[i]);
+			find_other_nodeid_for_address(nodelist, &conf->nodes[i]);
 }
 
 static void name_cache_add_corosync_node(void *dir, const struct corosync_node *section)
@@ -311,7 +313,10 @@ static void record_matching_node(struct matches *matches, uint32_t nodeid)
 		matches->second = nodeid;
 }
 
-/* Returns false unless @text is an IP address. @address has INET6_ADDRSTRLEN bytes. */
+/*
+ * Write the IP address @text in canonical form to @address, which has INET6_ADDRSTRLEN bytes.
+ * Returns false if @text is not an IP address.
+ */
 static bool normalize_address(const char *text, char *address)
 {
 	int family = strchr(text, ':') ? AF_INET6 : AF_INET;
@@ -344,7 +349,10 @@ static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directo
 	json_decref(members);
 }
 
-/* The @text "node1" matches the node name "node1.example.org", but not vice versa. */
+/*
+ * Whether @text is the node's name, with or without its domain: "node1" matches a node named
+ * "node1.example.org", but "node1.example.org" does not match a node named "node1".
+ */
 static bool known_node_has_name(const struct known_node *node, const char *text)
 {
 	size_t len = strlen(text);

@@ -12,13 +12,16 @@
 
 #include "vcsctl.h"
 
-/* Returns the node's name, or NULL if it has none. Use where the node ID is shown as well. */
+/* Returns the node's name, or NULL if it has none. For output that also shows the node ID. */
 const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Returns the node's name, or a string such as "node 3" if it has none. Use in messages. */
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Returns a string such as "alpha (ID 3)", or "node 3" if the node has no name. */
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Set @object[@name_key] to the name, if any, of the node whose ID is @object[@id_key]. */
+/*
+ * Look up the node ID in @object[@id_key], and store the node's name, if it has one, in
+ * @object[@name_key].
+ */
 void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
 			const char *id_key, const char *name_key);
 /* Like node_set_json_name(), for each object in @array. */

@@ -40,7 +40,8 @@ struct tagged_ping {
 	char payload[TAGGED_PING_PAYLOAD_MAX];
 };
 
-#define RAW_FLUSH_MAX 1000	/* limit on discarded packets; exceeds a socket's queue */
+/* At most this many stale packets are discarded; more than a socket can queue. */
+#define RAW_FLUSH_MAX 1000
 
 /*
  * Open a raw socket with a packet filter, or return -1. A packet matches if the 32-bit word at
@@ -178,13 +179,16 @@ static bool icmp_send_requests(struct icmp_session *session)
 	return any;
 }
 
-/* Returns remote minus local time, assuming equal network delays in both directions. */
+/*
+ * Returns how far the remote clock is ahead of the local clock, assuming equal network delays in
+ * both directions.
+ */
 static int32_t icmp_clock_offset_ms(const struct icmp_packet *packet)
 {
 	int32_t sent = ntohl(packet->ms[0]), remote = ntohl(packet->ms[2]);
 	int32_t offset = remote - sent - (ms_since_midnight() - sent) / 2;
 
-	/* The high bit marks a nonstandard timestamp. */
+	/* RFC 792: the high bit means that the timestamp is not milliseconds since midnight UTC. */
 	if (remote < 0)
 		return ICMP_NO_TIME;
 	return offset > DAY_MS / 2 ? offset - DAY_MS :
@@ -391,7 +395,7 @@ void tagged_ping_send(const struct sockaddr_storage *from, const struct sockaddr
 /* Tags for the pings that the DLM port probe uses; see probe.h. */
 #define PING_REQUEST		0x7663733f	/* "vcs?" */
 #define PING_SYN_SENT		0x76637321	/* "vcs!" */
-#define TCP_FLAGS_OFFSET	10	/* the 32-bit word here ends with the TCP flags */
+#define TCP_FLAGS_OFFSET	10	/* offset of the 32-bit word that ends with the flags */
 #define DLM_PROBE_RETRY_MS	400
 
 static void dlm_probe_parse_local_nodeid(const struct vcs_message *message, void *arg)
@@ -489,7 +493,7 @@ void dlm_probe_test_inbound(struct dlm_probe *probe, unsigned int ms)
 }
 
 /* Respond to a probe request with a SYN and a ping, but only if the sender is a member. */
-static void dlm_responder_send_syn(int fd, const char *cluster)
+static void dlm_probe_handle_request(int fd, const char *cluster)
 {
 	struct sockaddr_storage from;
 	struct vcs_client *client;
@@ -507,7 +511,7 @@ static void dlm_responder_send_syn(int fd, const char *cluster)
 					 NULL, 0);
 }
 
-static void *dlm_responder_thread(void *cluster)
+static void *dlm_probe_responder_thread(void *cluster)
 {
 	struct pollfd fds[] = {
 		{ .fd = tagged_ping_open(AF_INET, PING_REQUEST, 0), .events = POLLIN },
@@ -516,8 +520,8 @@ static void *dlm_responder_thread(void *cluster)
 
 	for (;;) {
 		poll(fds, 2, -1);
-		dlm_responder_send_syn(fds[0].fd, cluster);
-		dlm_responder_send_syn(fds[1].fd, cluster);
+		dlm_probe_handle_request(fds[0].fd, cluster);
+		dlm_probe_handle_request(fds[1].fd, cluster);
 		poll(NULL, 0, RESPONDER_PAUSE_MS);
 	}
 	return NULL;
@@ -533,6 +537,6 @@ void dlm_probe_start_responder(const char *cluster)
 	pthread_t thread;
 
 	snprintf(name, sizeof(name), "%s", cluster);
-	if (!pthread_create(&thread, NULL, dlm_responder_thread, name))
+	if (!pthread_create(&thread, NULL, dlm_probe_responder_thread, name))
 		pthread_detach(thread);
 }

@@ -15,7 +15,7 @@
 struct icmp_probe {
 	int size;		/* packet size including headers; 0 to skip the node */
 	bool replied;
-	int32_t clock_offset_ms;	/* remote minus local time, or ICMP_NO_TIME */
+	int32_t clock_offset_ms;	/* remote clock minus local clock, or ICMP_NO_TIME */
 };
 
 /*

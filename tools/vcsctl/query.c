@@ -17,7 +17,10 @@ bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name)
 #define NO_CLUSTER_ERROR \
 	"this node is not in any cluster; join one with \"vcsctl cluster up\" or \"vcsctl cluster join\""
 
-/* Returns the name of the only cluster, or exits. The string is never freed. */
+/*
+ * Returns the name of this node's only cluster. Exits if there is no cluster, or more than one. The
+ * string is never freed.
+ */
 static const char *default_cluster_or_exit(struct vcsctl *ctl, bool or_ended)
 {
 	json_t *clusters = vcsctl_dump(ctl, VCS_CMD_GET_CLUSTER, NULL);
@@ -87,7 +90,7 @@ const json_t *vcsctl_last_fence_outcome(const json_t *log, const json_t *fence)
 	size_t i;
 
 	json_array_foreach(log, i, entry) {
-		/* Compare the incarnations: the log entry may belong to an earlier fence. */
+		/* Match the incarnation too, to skip entries about earlier fences of the node. */
 		if (vcs_json_int(entry, "nodeid") != vcs_json_int(fence, "nodeid") ||
 		    strcmp(vcs_json_str(entry, "incarnation"), vcs_json_str(fence, "incarnation")))
 			continue;

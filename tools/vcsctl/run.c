@@ -35,7 +35,7 @@ struct run_state {
 	struct vcs_listener *listener;
 	pid_t reaper;
 	int start_fd;		/* writing a byte here starts the command; -1 once closed */
-	struct vcs_error ended;	/* the error passed to ended(), if it was called */
+	struct vcs_error ended;	/* why the listener was ended; zeroed until then */
 };
 
 static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
@@ -81,7 +81,10 @@ static void subreaper_leave_group(void *arg)
 	vcs_unregister_listener(arg);
 }
 
-/* Runs in the command's process. EOF on @start_fd means that the command must not start. */
+/*
+ * In the child process, wait for a byte on @start_fd and then exec the command. On EOF, exit
+ * without running the command.
+ */
 static _Noreturn void command_exec(const struct run_state *run, int start_fd)
 {
 	char byte;
@@ -145,7 +148,10 @@ static void forward_stop_signal(struct run_state *run, int fd)
 	kill(run->reaper, SIGTERM);
 }
 
-/* Runs until the command exits. Kills the command if this node drops out of the group. */
+/*
+ * Handle group events and signals until the command exits. Kill the command if this node drops out
+ * of the group.
+ */
 static void run_event_loop(struct run_state *run, int signals, int ended)
 {
 	struct pollfd fds[] = {
@@ -211,7 +217,7 @@ static int run_command_in_group(struct run_state *run)
 }
 
 /* Returns the index of the first "--", or @argc. */
-static int find_separator(int argc, char **argv)
+static int find_double_dash_arg(int argc, char **argv)
 {
 	int i;
 
@@ -227,7 +233,7 @@ static int run_main(struct vcsctl *ctl, int argc, char **argv)
 		{ "group", required_argument, NULL, 'g' },
 		{ 0 }
 	};
-	int at = find_separator(argc, argv);
+	int at = find_double_dash_arg(argc, argv);
 	struct run_state run = { .ctl = ctl, .command = argv + at + 1 };
 
 	while (vcsctl_getopt(ctl, at, argv, "g:", options) != -1)

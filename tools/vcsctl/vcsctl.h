@@ -86,7 +86,10 @@ void vcsctl_put_string(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
  * node_label() before calling vcsctl_begin_request(), because the lookup may send its own request.
  */
 void vcsctl_put_nodeid(struct vcsctl *ctl, uint32_t nodeid, const char *label);
-/* Record @text as the value to show when a kernel error names @attr. @text is not copied. */
+/*
+ * Save @text, the user's value for @attr, so that it can be shown in a kernel error message about
+ * @attr. @text is not copied.
+ */
 void vcsctl_save_attr_text(enum vcs_attr attr, const char *text);
 /* Returns the text that vcsctl_save_attr_text() saved for @attr, or "" if there is none. */
 const char *vcsctl_saved_attr_text(enum vcs_attr attr);
@@ -136,11 +139,15 @@ bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name);
 /* Returns the member's JSON object, or NULL if @nodeid is not in the current view. */
 json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /*
- * Limit the request to the incarnation in @object, so that it cannot hit a node that has rejoined.
+ * Add the incarnation in @object to the request, so that the request does not affect the node if
+ * the node has rejoined since.
  */
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
 const char *vcsctl_incarnation_text(const json_t *object);
-/* If quorum would be lost without @node, returns the remaining votes. Otherwise, returns -1. */
+/*
+ * If the cluster would lose quorum without @node, returns the number of votes that would remain.
+ * Otherwise, returns -1.
+ */
 int64_t vcsctl_votes_left_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster,
 					 const json_t *node);
 /*
@@ -164,11 +171,14 @@ struct vcsctl_wait_spec {
 	const void *arg;
 	/* Optional; called for each new cluster log entry. */
 	void (*on_log)(const json_t *event);
-	/* Optional; called before each sleep. Returns true to be called again soon. */
+	/*
+	 * Optional; called before each sleep. Returns true to limit that sleep to the default
+	 * polling interval.
+	 */
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *arg);
 	unsigned int seconds;	/* timeout; 0 for none */
 	unsigned int poll_s;	/* interval for polling the state; 0 for the default */
-	int signals;		/* signalfd that ends the wait; 0 for none */
+	int signals;		/* signalfd that interrupts the wait; 0 for none */
 	bool new_incarnation;	/* ignore "left" events of an earlier incarnation */
 	bool check_first;	/* check the current state before waiting for an event */
 };
@@ -207,7 +217,10 @@ static inline bool cluster_in_state(const json_t *cluster, const char *state)
 	return !strcmp(vcs_json_str(cluster, "state"), state);
 }
 
-/* Returns "quorum_reason" from @update if it is set and this node is a member, else "reason". */
+/*
+ * Returns the text that explains a cluster status or event @update: "quorum_reason" if that is set
+ * and this node is a member, and otherwise "reason".
+ */
 static inline const char *cluster_state_reason(const json_t *update)
 {
 	const char *quorum_reason = vcs_json_str(update, "quorum_reason");

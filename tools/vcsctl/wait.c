@@ -50,7 +50,7 @@ void vcsctl_subscribe(struct vcsctl *ctl)
  * Detect a stale "left" event, which belongs to an earlier incarnation but arrived after the new
  * join request. If @event is stale, pass the current state to check() instead and return true.
  */
-static bool wait_filter_stale_left_event(struct wait_state *wait, const json_t *event)
+static bool wait_handle_stale_left_event(struct wait_state *wait, const json_t *event)
 {
 	struct vcs_error e;
 	json_t *cluster;
@@ -77,7 +77,7 @@ static void wait_dispatch_event(struct wait_state *wait, const json_t *event)
 {
 	const struct vcsctl_wait_spec *spec = wait->spec;
 
-	if (event_is_state_or_quorum(event) && !wait_filter_stale_left_event(wait, event))
+	if (event_is_state_or_quorum(event) && !wait_handle_stale_left_event(wait, event))
 		wait->code = spec->check(event, spec->arg);
 	else if (spec->on_log && !strcmp(vcs_json_str(event, "event"), "log"))
 		spec->on_log(event);
@@ -118,7 +118,7 @@ static void wait_check_cluster_state(struct wait_state *wait)
 	json_decref(cluster);
 }
 
-static int wait_fail_timeout(struct wait_state *wait)
+static int wait_report_timeout(struct wait_state *wait)
 {
 	const struct vcsctl_wait_spec *spec = wait->spec;
 	struct vcs_error e;
@@ -177,5 +177,5 @@ int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec)
 			wait_check_cluster_state(&wait);
 		}
 	} while (wait.code < 0 && wait_for_event(&wait, end));
-	return wait.code < 0 ? wait_fail_timeout(&wait) : wait.code;
+	return wait.code < 0 ? wait_report_timeout(&wait) : wait.code;
 }

@@ -251,10 +251,11 @@ struct remove_args {
 	/* For each of @nodeids, whether to confirm its fence once the removal has been forced. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
-	bool may_be_outdated;	/* an offline node may have missed the loss of its vote */
+	bool may_be_outdated;	/* a node to remove may not know that it has no vote */
 };
 
-static int revoke_votes_in_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
+static int mark_nodes_removed_in_nodelist(struct change *change, struct nodelist *nodelist,
+					  void *arg)
 {
 	const struct remove_args *args = arg;
 	struct nodelist_entry *node;
@@ -331,7 +332,10 @@ static bool args_include_node(const struct remove_args *args, uint32_t nodeid)
 	return false;
 }
 
-/* --powered-off applies to the nodes on the command line, and to nodes already being removed. */
+/*
+ * Whether --powered-off declares @node to be off. The option covers the nodes on the command line
+ * and the nodes that are already being removed.
+ */
 static bool is_declared_off(const struct remove_args *args, const struct nodelist_entry *node)
 {
 	return node->state == VCS_NODELIST_REMOVED || args_include_node(args, node->nodeid);
@@ -385,7 +389,7 @@ static const char *describe_node_state(struct change *change, uint32_t nodeid)
 	       "is not responding" : "is an active member";
 }
 
-/* Prompt before removing each node, unless its removal has already begun. */
+/* Ask the user to confirm the removal of each node whose removal has not begun yet. */
 static int prompt_for_removal(struct change *change, const struct remove_args *args)
 {
 	int ret = VCSCTL_OK;
@@ -462,7 +466,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 	if (!ret && args->powered_off)
 		ret = verify_removed_nodes_off(change, args);
 	change->force = args->powered_off;
-	ret = ret ?: change_apply(change, revoke_votes_in_nodelist, args);
+	ret = ret ?: change_apply(change, mark_nodes_removed_in_nodelist, args);
 	change->force = false;
 	ret = ret ?: change_apply(change, set_tombstones_in_nodelist, args);
 	if (!ret)
@@ -477,7 +481,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
  * false if the node is already marked as removed and no nodelist change is in progress
  * (config_version is an even number).
  */
-static bool may_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
+static bool removal_may_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 {
 	return nodelist->config_version % 2 ||
 	       nodelist_find(nodelist, nodeid)->state == VCS_NODELIST_ACTIVE;
@@ -504,7 +508,7 @@ static int node_remove_main(struct vcsctl *ctl, int argc, char **argv)
 	change_begin(&change, ctl, argv);
 	for (; optind < argc; optind++) {
 		nodeid = change_find_node(&change, argv[optind]);
-		args.to_confirm[args.nr] = may_confirm_fence(&change.nodelist, nodeid);
+		args.to_confirm[args.nr] = removal_may_confirm_fence(&change.nodelist, nodeid);
 		args.nodeids[args.nr++] = nodeid;
 		node = nodelist_find(&change.nodelist, nodeid);
 		args.may_be_outdated |= !node->votes && !node_is_in_view(&change, nodeid);
@@ -597,7 +601,7 @@ static void parse_node_setting(const struct vcsctl *ctl, struct set_args *args, 
 	}
 }
 
-static bool node_is_in_listener_group(const struct change *change, uint32_t nodeid)
+static bool node_is_in_any_group(const struct change *change, uint32_t nodeid)
 {
 	char group[VCS_LISTENER_NAME_MAX + 1];
 
@@ -617,14 +621,14 @@ static int load_fence_sections(const struct change *change, struct set_args *arg
 				   "%s has no node sections, so there is nothing to distribute",
 				   conf->fence_path);
 	if (!ret && conf_is_witness(conf, args->nodeid) &&
-	    node_is_in_listener_group(change, args->nodeid))
+	    node_is_in_any_group(change, args->nodeid))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s cannot become a witness, because it runs cluster services, which require a fence device; stop vcs-dlmd and vcs-guestd on it first",
 				   get_node_label(change, args->nodeid));
 	return ret;
 }
 
-/* Print the fence settings that were sent to all nodes, so that the user can spot stale values. */
+/* Print the fence device settings that were sent to all nodes, so that the user can check them. */
 static void print_fence_devices(struct change *change, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -654,7 +658,7 @@ static void print_fence_devices(struct change *change, uint32_t nodeid)
 	config_free(config);
 }
 
-static void print_updated_node(struct change *change, const struct set_args *args)
+static void print_changed_node_settings(struct change *change, const struct set_args *args)
 {
 	const char *name = get_node_label(change, args->nodeid);
 
@@ -694,7 +698,7 @@ static int node_set_main(struct vcsctl *ctl, int argc, char **argv)
 		ret = load_fence_sections(&change, &args);
 	ret = ret ?: change_apply(&change, update_node_in_nodelist, &args);
 	if (!ret)
-		print_updated_node(&change, &args);
+		print_changed_node_settings(&change, &args);
 	json_decref(args.fence);
 	return change_end(&change, ret);
 }

@@ -18,10 +18,10 @@
 
 /* Returns the enum vcs_disk_state of the disk @name in @conf, or DISK_UNLISTED. */
 int conf_disk_state(const struct conf *conf, const char *name);
-/* Add "disk @name changes to @state" to @user_data, with the digest of the resulting list. */
+/* Record in @user_data that disk @name changes to @state, and update "disk_digest" to match. */
 void user_data_set_disk_state(json_t *user_data, const struct conf *conf, const char *name,
 			      int state);
-/* Copy "disk_digest" to @pruned, because pruning @user_data must not drop the digest. */
+/* Copy "disk_digest" from @user_data to @pruned, so that the digest survives pruning. */
 void user_data_copy_disk_digest(json_t *pruned, const json_t *user_data);
 /* Apply the "disk_changes" in @user_data to @text, the contents of NAME.conf. */
 void user_data_apply_disk_changes(const json_t *user_data, char **text);

@@ -28,7 +28,7 @@
 
 #define SYSFS	"/sys/fs/gfs2/"
 #define MB	(1u << 20)
-/* Minimum journal size for gfs2_jadd, although mkfs.gfs2 allows smaller journals. */
+/* The smallest journal that gfs2_jadd can create, in MiB. mkfs.gfs2 allows smaller journals. */
 #define MIN_MB	32
 
 struct journal_job {
@@ -140,7 +140,7 @@ static int journals_count(const struct filesystem *fs)
  * size is read from the disk, because stat() would leave the journal inode in the cache, and a
  * cached journal inode blocks a GFS2 withdraw.
  */
-static const char *journals_get_size(const struct filesystem *fs, unsigned int *mb)
+static const char *choose_new_journal_size(const struct filesystem *fs, unsigned int *mb)
 {
 	struct layout_journal journal;
 	struct layout layout;
@@ -224,7 +224,7 @@ static void journals_add(struct journal_job *job, struct filesystem *fs, unsigne
 static void journals_try_add(struct journal_job *job, struct filesystem *fs, unsigned int present)
 {
 	unsigned int mb = MIN_MB;
-	const char *error = journals_get_size(fs, &mb);
+	const char *error = choose_new_journal_size(fs, &mb);
 	char reason[128];
 
 	if (error) {
@@ -240,7 +240,7 @@ static void journals_try_add(struct journal_job *job, struct filesystem *fs, uns
 	}
 }
 
-static void journals_add_missing_to_fs(struct journal_job *job, struct filesystem *fs)
+static void filesystem_add_missing_journals(struct journal_job *job, struct filesystem *fs)
 {
 	int present;
 
@@ -269,7 +269,7 @@ int journals_ensure_count(const char *cluster, unsigned int nr)
 	glob(pattern, 0, NULL, &ids);
 	for (i = 0; i < ids.gl_pathc; i++)
 		if (filesystem_init_from_sysfs(&fs, ids.gl_pathv[i]))
-			journals_add_missing_to_fs(&job, &fs);
+			filesystem_add_missing_journals(&job, &fs);
 	globfree(&ids);
 	if (job.changed)
 		fprintf(stderr,

@@ -3,7 +3,10 @@
 #ifndef VCSCTL_JOURNALS_H
 #define VCSCTL_JOURNALS_H
 
-/* Give @cluster's locally mounted GFS2 filesystems at least @nr journals. Returns an exit code. */
+/*
+ * Add journals until each of @cluster's locally mounted GFS2 filesystems has at least @nr. Returns
+ * an exit code.
+ */
 int journals_ensure_count(const char *cluster, unsigned int nr);
 
 #endif

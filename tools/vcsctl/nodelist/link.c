@@ -18,8 +18,8 @@ struct link_add_args {
  * Returns the number of nodes in @args that already have their requested address on @link, or -1 if
  * any of them has a different address on that link.
  */
-static int count_matching_addresses(struct nodelist *nodelist, const struct link_add_args *args,
-				    unsigned int link)
+static int count_addresses_already_on_link(struct nodelist *nodelist,
+					   const struct link_add_args *args, unsigned int link)
 {
 	int matches = 0;
 
@@ -46,7 +46,7 @@ static int add_link_to_nodelist(struct change *change, struct nodelist *nodelist
 	int best = -1, matches, ret = VCSCTL_OK;
 
 	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++) {
-		matches = count_matching_addresses(nodelist, args, link);
+		matches = count_addresses_already_on_link(nodelist, args, link);
 		if (matches > best) {
 			best = matches;
 			args->link = link;
@@ -137,7 +137,10 @@ const struct vcsctl_cmd cmd_link_add = {
 	.run = link_add_main,
 };
 
-/* Returns a bitmap of the links on which @node replies to ping. Such links work both ways. */
+/*
+ * Returns a bitmap of the links on which @node replies to ping, and which therefore work in both
+ * directions.
+ */
 static unsigned int ping_node_on_all_links(const struct nodelist_entry *node)
 {
 	unsigned int replied = 0;

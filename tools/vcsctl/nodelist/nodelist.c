@@ -15,8 +15,12 @@
 #include "disk_record.h"
 #include "nodelist.h"
 
-/* Returns the number of bytes copied; 0 if the attribute is missing or longer than @max. */
-static size_t attr_copy(const struct vcs_message *message, enum vcs_attr attr, void *to, size_t max)
+/*
+ * Copy the payload of a netlink attribute. Returns the number of bytes copied, which is 0 if the
+ * attribute is missing or longer than @max.
+ */
+static size_t copy_attr_payload(const struct vcs_message *message, enum vcs_attr attr, void *to,
+				size_t max)
 {
 	size_t len;
 	const void *data = vcs_message_data(message, attr, &len);
@@ -41,8 +45,8 @@ static void nodelist_parse_entry(const struct vcs_message *message, void *arg)
 	node->state = vcs_message_u32(message, VCS_A_NODELIST_STATE);
 	node->has_stored = vcs_message_bool(message, VCS_A_HAS_STORED);
 	node->outdated = vcs_message_bool(message, VCS_A_OUTDATED);
-	attr_copy(message, VCS_A_PORT, &node->port, sizeof(node->port));
-	len = attr_copy(message, VCS_A_ADDRESS, &node->addr, sizeof(node->addr));
+	copy_attr_payload(message, VCS_A_PORT, &node->port, sizeof(node->port));
+	len = copy_attr_payload(message, VCS_A_ADDRESS, &node->addr, sizeof(node->addr));
 	node->family = len == sizeof(node->addr) ? AF_INET6 : AF_INET;
 	node_links_parse(&node->links, message);
 }
@@ -61,9 +65,10 @@ static void nodelist_parse(const struct vcs_message *message, void *arg)
 	nodelist->two_node = vcs_message_bool(message, VCS_A_TWO_NODE);
 	nodelist->fence_delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
 	nodelist->failure_timeout_ms = vcs_message_u32(message, VCS_A_FAILURE_TIMEOUT_MS);
-	nodelist->has_key = attr_copy(message, VCS_A_KEY, nodelist->key, sizeof(nodelist->key));
-	nodelist->blob_len = attr_copy(message, VCS_A_NODELIST_BLOB, nodelist->blob,
-				       sizeof(nodelist->blob));
+	nodelist->has_key = copy_attr_payload(message, VCS_A_KEY, nodelist->key,
+					      sizeof(nodelist->key));
+	nodelist->blob_len = copy_attr_payload(message, VCS_A_NODELIST_BLOB, nodelist->blob,
+					       sizeof(nodelist->blob));
 	vcs_message_for_each(message, VCS_A_NODE, nodelist_parse_entry, nodelist);
 	user_data = vcs_message_data(message, VCS_A_USER_DATA, &len);
 	nodelist->user_data = json_loadb(user_data, len, 0, NULL);
@@ -209,7 +214,7 @@ bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist)
 #define CHANGE_POLL_MS		100
 #define CHANGE_BACKOFF_MS	500
 #define CHANGE_PROGRESS_MS	3000
-#define CHANGE_QUORUM_WAIT_MS	2000	/* time for a new view to become quorate */
+#define CHANGE_QUORUM_WAIT_MS	2000	/* how long to wait for quorum before failing */
 
 static int change_reload_nodelist(struct change *change)
 {
@@ -234,7 +239,7 @@ static bool arg_is_cluster_name_or_path(const char *arg)
  * precede the first nodelist change: afterwards, a hand-edited address cannot be distinguished from
  * an address that the cluster has agreed on.
  */
-static int change_check_initial_nodelist(const struct change *change)
+static int check_initial_nodelist_is_complete(const struct change *change)
 {
 	const struct nodelist_entry *node;
 	struct bootstrap_nodes list = { 0 };
@@ -260,7 +265,7 @@ void change_begin(struct change *change, struct vcsctl *ctl, char **argv)
 	change->ctl = ctl;
 	conf_locate(&change->conf, cluster);
 	ret = conf_load(&change->conf) ?: change_reload_nodelist(change) ?:
-	      change_check_initial_nodelist(change);
+	      check_initial_nodelist_is_complete(change);
 	change->base_version = change->nodelist.config_version +
 			       change->nodelist.config_version % 2;
 	if (!ret && change->nodelist.stored_version < 0)

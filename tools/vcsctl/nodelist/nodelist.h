@@ -26,7 +26,7 @@ struct nodelist_entry {
 	enum vcs_nodelist_state state;
 	int family;
 	struct in6_addr addr;
-	struct node_links links;	/* to change link 0, set @addr instead */
+	struct node_links links;	/* link 0 is read-only here; set @addr instead */
 	uint16_t port;
 	bool has_stored;
 	bool outdated;			/* the node was missing when quorum was forced */
@@ -38,7 +38,7 @@ struct nodelist {
 	uint32_t self;
 	uint32_t nr_keys;
 	bool two_node;
-	uint32_t fence_delay_ms;	/* for @two_node; 0 to use fence_delay from NAME.conf */
+	uint32_t fence_delay_ms;	/* two-node fence delay; 0 to use NAME.conf's value */
 	uint32_t failure_timeout_ms;	/* 0 to use the timing from NAME.conf */
 	size_t nr;
 	struct nodelist_entry nodes[VCS_NODELIST_MAX_NODES];
@@ -54,9 +54,9 @@ struct nodelist {
 
 /* Read the kernel's nodelist. Returns 0, or a negative errno with the details in ctl->client. */
 int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist);
-/* Add links 1 to 3 of @links to the open VCS_A_NODE attribute. */
+/* Add the addresses of links 1 to 3 to the nested VCS_A_NODE attribute that is being built. */
 void nodelist_put_links(struct vcs_client *client, const struct link_addr *links);
-/* Free the user data and wipe the key. */
+/* Free the user data of @nodelist, and wipe its copy of the cluster key. */
 void nodelist_free(struct nodelist *nodelist);
 /* Returns the entry for @nodeid, which may be a tombstone, or NULL if there is none. */
 struct nodelist_entry *nodelist_find(struct nodelist *nodelist, uint32_t nodeid);
@@ -66,11 +66,11 @@ json_t *nodelist_user_data_get(const struct nodelist *nodelist, uint32_t nodeid,
 void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const char *key,
 			    json_t *value);
 /*
- * Returns a new user data object that holds at most the keys "dropped" (see the top of this file)
- * and "disk_digest" (see disk_record.h).
+ * Returns a pruned version of @nodelist's user data. The new object holds at most the keys
+ * "dropped" (see the top of this file) and "disk_digest" (see disk_record.h).
  */
 json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist);
-/* Returns true if a fence.conf update was pruned from the user data before this node stored it. */
+/* Returns true if this node has missed a fence.conf update that the nodelist no longer carries. */
 bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist);
 
 /*
@@ -81,7 +81,7 @@ bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist);
  */
 
 #define CHANGE_TIMEOUT_S	30
-#define CHANGE_RETRY		(-1)	/* not an exit code: retry; see change.wait_reason */
+#define CHANGE_RETRY		(-1)	/* internal result: try the change again */
 
 struct change {
 	struct vcsctl *ctl;
@@ -114,7 +114,10 @@ uint32_t change_find_node(struct change *change, const char *name);
 /* Returns the node's name for messages; see node_label(). */
 const char *get_node_label(const struct change *change, uint32_t nodeid);
 bool node_is_in_view(struct change *change, uint32_t nodeid);
-/* Like fence_sections_export(), but fails if the local fence.conf may be outdated. */
+/*
+ * Read the fence.conf sections of @nodeid with fence_sections_export(). Fails if the local
+ * fence.conf may be outdated. Returns an exit code.
+ */
 int change_get_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections);
 /* Attach a node's fence.conf sections to @nodelist for distribution; see config/edit.h. */
 void change_attach_fence_sections(const struct change *change, struct nodelist *nodelist,
@@ -125,7 +128,7 @@ int change_set_address(struct change *change, struct nodelist *nodelist,
 /* Assign @addr to @link (1 to 3) of @node. Fails if @addr is in use. Returns an exit code. */
 int change_set_link(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
 		    unsigned int link, const struct link_addr *addr);
-/* Ask the administrator to assert that all missing nodes are off. Returns an exit code. */
+/* Ask the administrator to confirm that all missing nodes are powered off. Returns an exit code. */
 int prompt_to_confirm_nodes_off(void);
 /* Like printf(), but silent with --json. */
 void change_printf(const struct change *change, const char *fmt, ...)

@@ -20,7 +20,7 @@
 struct missing_nodes {
 	size_t nr;
 	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
-	uint32_t votes[VCS_NODELIST_MAX_NODES];	/* before this command */
+	uint32_t votes[VCS_NODELIST_MAX_NODES];	/* each node's votes before this command */
 	/*
 	 * A snapshot of the members and the pending fences, taken before the missing nodes were
 	 * verified to be off. Only the incarnations in the snapshot may be confirmed as fenced,

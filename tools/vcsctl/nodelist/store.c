@@ -22,7 +22,7 @@ const char *get_last_store_error(void)
 	return last_error;
 }
 
-static int store_set_io_error(const char *path)
+static int set_store_error_from_errno(const char *path)
 {
 	snprintf(last_error, sizeof(last_error), "%.200s: %s", path, strerror(errno));
 	return -1;
@@ -73,7 +73,7 @@ static int file_write_if_changed(const char *path, const void *data, size_t len)
 {
 	if (file_has_contents(path, data, len) ? file_sync_with_dir(path) :
 						 file_replace(path, data, len))
-		return store_set_io_error(path);
+		return set_store_error_from_errno(path);
 	return 0;
 }
 
@@ -143,8 +143,8 @@ static int store_cluster_key(const struct conf *conf, const struct nodelist *nod
 	return ret;
 }
 
-static void edit_set_number(char **text, const char *title, const char *key, uint32_t value,
-			    uint32_t default_value)
+static void edit_set_numeric_key(char **text, const char *title, const char *key, uint32_t value,
+				 uint32_t default_value)
 {
 	char digits[16];
 
@@ -170,8 +170,8 @@ static void edit_node_section(char **text, const struct conf *conf, const struct
 		link_addr_text(&node->links.addr[link], address);
 		edit_set_key(text, title, key, *address ? address : NULL);
 	}
-	edit_set_number(text, title, "port", node->port, conf_port(conf));
-	edit_set_number(text, title, "votes", node->votes, 1);
+	edit_set_numeric_key(text, title, "port", node->port, conf_port(conf));
+	edit_set_numeric_key(text, title, "votes", node->votes, 1);
 }
 
 static void edit_conf_from_nodelist(char **text, const struct conf *conf, struct nodelist *nodelist)
@@ -189,7 +189,7 @@ static void edit_conf_from_nodelist(char **text, const struct conf *conf, struct
 	nodelist_for_each(node, nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE)
 			edit_node_section(text, conf, nodelist, node);
-	edit_set_number(text, "cluster", "two_node", nodelist->two_node, 0);
+	edit_set_numeric_key(text, "cluster", "two_node", nodelist->two_node, 0);
 }
 
 /* Replace @conf with the result of parsing @text. On failure, @conf is unchanged. */
@@ -200,7 +200,7 @@ static int conf_reload_from_text(struct conf *conf, char *text)
 	int ret;
 
 	if (!file)
-		return store_set_io_error(conf->path);
+		return set_store_error_from_errno(conf->path);
 	new.options = NULL;
 	new.disks = NULL;
 	new.nodes = NULL;
@@ -239,7 +239,7 @@ static void edit_disk_lines(char **text, struct conf *conf, const struct nodelis
 static int store_conf_file(struct conf *conf, struct nodelist *nodelist)
 {
 	char *text = edit_read_file(conf->path, NULL), *full_text = NULL;
-	int ret = text ? conf_reload_from_text(conf, text) : store_set_io_error(conf->path);
+	int ret = text ? conf_reload_from_text(conf, text) : set_store_error_from_errno(conf->path);
 
 	if (!ret) {
 		edit_disk_lines(&text, conf, nodelist);
@@ -334,7 +334,7 @@ static enum store_result store_nodelist_and_notify_kernel(struct vcsctl *ctl, st
 	vcsctl_put_string(ctl, VCS_A_CLUSTER, conf->cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
 	put_stored_disk_list_attr(ctl, conf, nodelist);
-	/* It is not an error if the nodelist has changed again, or if this node has left. */
+	/* Ignore the errors that mean the nodelist has changed again or this node has left. */
 	err = vcs_client_call(ctl->client, NULL, NULL);
 	if (!err || err == -ESTALE || err == -ENOTCONN || err == -ENOENT)
 		return STORE_DONE;
@@ -344,7 +344,7 @@ static enum store_result store_nodelist_and_notify_kernel(struct vcsctl *ctl, st
 
 enum store_result store_nodelist_if_new(struct vcsctl *ctl, struct conf *conf)
 {
-	/* The first call always writes the files, to regenerate NAME.key and NAME.conf. */
+	/* Makes the first call write the files, so that NAME.key and NAME.conf are regenerated. */
 	static bool stored_once;
 	enum store_result result = STORE_DONE;
 	struct nodelist nodelist;

@@ -24,9 +24,8 @@ enum store_result {
 };
 
 /*
- * Add the stored nodelist to a join request. Returns an exit code.
- *
- * @will_store: the caller will store future nodelists with store_nodelist_if_new().
+ * Add the stored nodelist to a join request. Set @will_store if the caller will store future
+ * nodelists with store_nodelist_if_new(). Returns an exit code.
  */
 int put_stored_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store);
 /* Store the kernel's nodelist if it is new, and update @conf to match. */

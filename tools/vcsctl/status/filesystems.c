@@ -41,7 +41,7 @@ static const char *filesystem_state_from_listener(const json_t *cluster, const j
 		return "blocked";
 	if (strcmp(phase, "running"))
 		return "recovering";
-	/* While the cluster waits, for example for a suspect node, some processes may block. */
+	/* A cluster-wide wait, such as for a suspect node, can block some filesystem operations. */
 	return *vcs_json_str(cluster, "waiting_for") ? "possibly blocked" : "active";
 }
 
@@ -121,7 +121,7 @@ static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 	json_array_foreach(filesystems, i, other)
 		if (!strcmp(vcs_json_str(other, "name"), name))
 			fs = other;
-	/* A filesystem that is not in its lockspace is not in @filesystems yet. */
+	/* Add the filesystem if it is missing, as it is when it has no lockspace listener. */
 	if (!fs) {
 		fs = filesystem_new(name, "gfs2", "inactive", json_array());
 		json_array_append_new(filesystems, fs);

@@ -36,7 +36,7 @@ struct locks {
 	json_t *all;
 };
 
-static void lock_update_wait_time(json_t *lock, int64_t seconds)
+static void lock_update_longest_wait(json_t *lock, int64_t seconds)
 {
 	struct timespec now;
 
@@ -81,7 +81,7 @@ static void glock_parse(struct glock *glock, const char *line)
 }
 
 /* Parse a line such as " H: s:SH f:aW e:0 p:4711 [ls] gfs2_permission+0x6d/0xe0 [gfs2]". */
-static void glock_add_process(const struct glock *glock, const char *line, int64_t local)
+static void glock_add_holder_or_waiter(const struct glock *glock, const char *line, int64_t local)
 {
 	json_t *process;
 	char flags[32];
@@ -140,7 +140,7 @@ static json_t *glocks_read_contended(const struct locks *locks)
 				glock_add_if_contended(&glock, lockspace_name(lockspace), all);
 				glock_parse(&glock, line);
 			} else if (!strncmp(line, " H:", 3) && glock.type != GLOCK_IOPEN) {
-				glock_add_process(&glock, line, locks->local);
+				glock_add_holder_or_waiter(&glock, line, locks->local);
 			}
 		}
 		glock_add_if_contended(&glock, lockspace_name(lockspace), all);
@@ -237,7 +237,7 @@ static void dlm_parse_lkb(json_t *lock, const char *line, bool is_master)
 		return;
 	/* @since_ns is 0 until the DLM has found the lock's master node. */
 	if (status != DLM_STATUS_GRANTED && since_ns)
-		lock_update_wait_time(lock, since_ns / 1000000000);
+		lock_update_longest_wait(lock, since_ns / 1000000000);
 	if (!is_master || !nodeid)
 		return;
 	if (status != DLM_STATUS_GRANTED)
@@ -331,7 +331,7 @@ static void posix_parse_line(json_t *all, const char *line)
 						  "holders", process_to_json(holder, holder_pid)));
 	json_array_append_new(json_object_get(lock, "waiters"), process_to_json(nodeid, pid));
 	if (since)
-		lock_update_wait_time(lock, since);
+		lock_update_longest_wait(lock, since);
 }
 
 static void locks_collect_posix(const struct locks *locks)
@@ -365,7 +365,10 @@ static bool fdinfo_has_inode(const char *path, uint64_t inode)
 	return strtoull(number, NULL, 10) == inode;
 }
 
-/* GFS2 records no PIDs for flock(), so store @pid in the first local entry that lacks a PID. */
+/*
+ * Store @pid in the first local entry of @processes that has no PID. The entries for flock() locks
+ * need this, because GFS2 does not record their PIDs.
+ */
 static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 {
 	json_t *process;
@@ -527,8 +530,8 @@ static void format_processes(const json_t *processes, int64_t local, char *text,
 }
 
 /*
- * Format the holders of @lock. If no holder is known, the text is "this node's kernel" if the first
- * waiter is remote, and names the DLM master if that waiter is local.
+ * Format the holders of @lock. If no holder is known, show "this node's kernel" when the first
+ * waiter is remote, and otherwise show the lock's DLM master node.
  */
 static void format_holders(const json_t *lock, int64_t local, char *text, size_t size)
 {

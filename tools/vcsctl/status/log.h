@@ -11,14 +11,14 @@ struct log_reader {
 	const char *cluster;
 	uint32_t nodeid;	/* show only the entries about this node; 0 for all */
 	time_t since;		/* show only the entries from this time on */
-	time_t today;		/* when vcsctl started; entries from other days show their date */
+	time_t today;		/* vcsctl's start time; the date is shown for other days */
 	FILE *out;
 
 	/* Sequence number and time of the newest entry read so far; 0 if none. */
 	int64_t last_seq;
 	int64_t last_time_ns;
 	bool show_date;
-	int node_width;		/* width of the NODE column; 0 until the titles are printed */
+	int node_width;		/* NODE column width; 0 until the header row is printed */
 };
 
 /* Parse an age such as "10m", or a local date or time. Returns false if @text is neither. */

@@ -50,7 +50,7 @@ static double metric_generation(const json_t *cluster)
 	return metric_value_if_member(cluster, vcs_json_int(cluster, "generation"));
 }
 
-static double metric_votes(const json_t *cluster)
+static double metric_total_votes(const json_t *cluster)
 {
 	return metric_value_if_member(cluster, vcs_json_int(cluster, "total_votes"));
 }
@@ -106,7 +106,7 @@ static const struct metric metrics[] = {
 	{ "vcs_generation", "Sequence number of the current membership.",
 	  VCS_CMD_GET_CLUSTER, metric_generation, { NULL } },
 	{ "vcs_votes", "Total votes of the members.",
-	  VCS_CMD_GET_CLUSTER, metric_votes, { NULL } },
+	  VCS_CMD_GET_CLUSTER, metric_total_votes, { NULL } },
 	{ "vcs_votes_expected", "Total votes of all configured nodes.",
 	  VCS_CMD_GET_CLUSTER, metric_votes_expected, { NULL } },
 	{ "vcs_votes_needed", "Votes needed for quorum.",
@@ -161,8 +161,8 @@ static void print_metadata(FILE *out, const char *name, const char *help)
 }
 
 /*
- * Returns the objects that @metric describes, or NULL if the dump fails. A failure is not reported,
- * because this node may just have left the cluster.
+ * Returns the JSON objects, such as nodes or links, that each yield one sample of @metric, or NULL
+ * if the dump fails. A failure is not reported, because this node may just have left the cluster.
  */
 static json_t *metric_collect_objects(struct vcsctl *ctl, const struct metric *metric,
 				      const json_t *cluster)

@@ -120,9 +120,9 @@ static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster
 }
 
 /*
- * Returns true if @event should be printed, and then records its log_seq. Log events are skipped if
- * monitor_replay_log() has printed them or will print them. A log_seq of 1 is never a duplicate,
- * because numbering restarts when the kernel discards a cluster's log.
+ * Returns true if @event should be printed, and in that case records its log_seq as printed. Log
+ * events are skipped if monitor_replay_log() has printed them or will print them. A log_seq of 1 is
+ * never a duplicate, because numbering restarts when the kernel discards a cluster's log.
  */
 static bool monitor_accept_event(struct monitor *m, const json_t *event)
 {
@@ -364,7 +364,7 @@ static int monitor_main(struct vcsctl *ctl, int argc, char **argv)
 	monitor_reset_sequence_numbers(&m);
 	if (vcs_watch_open(&m.watch, VCS_GENL_NAME, &e))
 		return vcsctl_fail_error(&e);
-	/* Subscribing may autoload the module. Repeat if it was loaded or unloaded meanwhile. */
+	/* Subscribing may autoload the module. Subscribe again after any module load or unload. */
 	do {
 		vcs_client_close(ctl->client);
 		ctl->client = NULL;

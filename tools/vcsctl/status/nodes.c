@@ -42,13 +42,13 @@ static json_t *nodes_find_or_add(json_t *nodes, uint32_t nodeid)
 	return node;
 }
 
-static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes, int family,
-				 const void *addr)
+static void nodes_add_configured_node(json_t *nodes, uint32_t nodeid, uint32_t votes, int family,
+				      const void *addr)
 {
 	json_t *node = nodes_find_or_add(nodes, nodeid);
 	char address[INET6_ADDRSTRLEN];
 
-	/* For a member, keep the address in the view; a new address applies only after a rejoin. */
+	/* Keep a member's votes and address from the view; a new address takes effect on rejoin. */
 	if (json_object_get(node, "votes"))
 		return;
 	json_object_set_new(node, "votes", json_integer(votes));
@@ -72,7 +72,10 @@ static void node_set_links(json_t *node, const struct node_links *links)
 	json_object_set_new(node, "links", array);
 }
 
-/* Returns false if the provider has no nodelist, or if the caller is not root. */
+/*
+ * Add the nodes of the kernel's nodelist to @nodes. Returns false if the provider has no nodelist,
+ * or if the caller is not root.
+ */
 static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, json_t *nodes)
 {
 	const struct nodelist_entry *entry;
@@ -83,8 +86,8 @@ static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, jso
 	nodelist_for_each(entry, &nodelist) {
 		if (entry->state == VCS_NODELIST_TOMBSTONE)
 			continue;
-		nodes_add_configured(nodes, entry->nodeid, entry->votes, entry->family,
-				     &entry->addr);
+		nodes_add_configured_node(nodes, entry->nodeid, entry->votes, entry->family,
+					  &entry->addr);
 		node = nodes_find(nodes, entry->nodeid);
 		node_set_links(node, &entry->links);
 		if (entry->outdated)
@@ -94,7 +97,7 @@ static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, jso
 	return found;
 }
 
-/* Returns false if the configuration file is unreadable or lists no nodes. */
+/* Add the nodes of NAME.conf to @nodes. Returns false if the file is unreadable or has no nodes. */
 static bool nodes_add_from_conf_file(const char *cluster, json_t *nodes)
 {
 	const struct conf_node *node;
@@ -107,7 +110,8 @@ static bool nodes_add_from_conf_file(const char *cluster, json_t *nodes)
 	conf_locate(&conf, cluster);
 	found = !conf_try_load(&conf, error, sizeof(error)) && conf.nr_nodes;
 	for (node = conf.nodes; found && node < conf.nodes + conf.nr_nodes; node++)
-		nodes_add_configured(nodes, node->nodeid, node->votes, node->family, &node->addr);
+		nodes_add_configured_node(nodes, node->nodeid, node->votes, node->family,
+					  &node->addr);
 	conf_free(&conf);
 	return found;
 }
@@ -123,7 +127,10 @@ static bool log_entry_is_departure(const json_t *entry)
 	       log_entry_has_code(entry, "member-left");
 }
 
-/* If there is no nodelist (with corosync, for example), only the log shows former members. */
+/*
+ * Add the former members that appear in the cluster log. Without a nodelist (with corosync, for
+ * example), the log is the only record of those nodes.
+ */
 static void nodes_add_from_log(const json_t *log, json_t *nodes)
 {
 	const json_t *entry;

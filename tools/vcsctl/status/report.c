@@ -211,7 +211,7 @@ static void redact_fence_secrets(char *text, const struct config *config)
 }
 
 /* Replace unprintable characters in place, preserving the newlines. */
-static void sanitize_lines(char *text)
+static void replace_unprintable_chars(char *text)
 {
 	char *end;
 
@@ -247,7 +247,7 @@ static int report_main(struct vcsctl *ctl, int argc, char **argv)
 	for (i = 0; i < NR_SECTIONS; i++) {
 		text = collect_report_section(sections[i].command);
 		redact_fence_secrets(text, config);
-		sanitize_lines(text);
+		replace_unprintable_chars(text);
 		if (ctl->json)
 			json_object_set_new(report, sections[i].title, json_string(text));
 		else

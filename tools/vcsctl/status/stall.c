@@ -182,8 +182,9 @@ static bool dlm_is_releasing_lockspace(struct vcsctl *ctl, const char *cluster)
 	if (!vcs_dlm_is_loaded())
 		return dlm_has_memberless_lockspace(cluster);
 	/*
-	 * vcs_dlm keeps its observer registered until the DLM has released the last lockspace. The
-	 * condition below is also briefly true during the first mount.
+	 * vcs_dlm keeps its observer registered until the DLM has released the last lockspace, so
+	 * an observer without a lockspace listener indicates a release in progress. The same state
+	 * also occurs briefly during the first mount.
 	 */
 	return !cluster_has_lockspace(ctl, cluster) &&
 	       cluster_has_listener(ctl, cluster, "vcs_dlm");
@@ -210,7 +211,7 @@ static bool dlmd_is_hung(void)
 	return hung;
 }
 
-static void set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
+static void set_wait_cause_from_local_dlm(struct vcsctl *ctl, json_t *cluster)
 {
 	const char *name = vcs_json_str(cluster, "cluster"), *keyword;
 
@@ -231,9 +232,9 @@ static void set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 /*
  * If @cluster is waiting for a recovery and any listener reports a fault or a pending fence, copy
  * that listener's "waiting_for" to @cluster. The kernel reports only the first waiting listener,
- * and that listener's wait may be just a symptom.
+ * which may itself be blocked by another listener's fault.
  */
-static void set_cause_from_listener_fault(struct vcsctl *ctl, json_t *cluster)
+static void set_wait_cause_from_listeners(struct vcsctl *ctl, json_t *cluster)
 {
 	const char *cause = vcs_json_str(cluster, "waiting_for");
 	json_t *listeners, *listener;
@@ -255,12 +256,13 @@ static void set_cause_from_listener_fault(struct vcsctl *ctl, json_t *cluster)
 
 void stall_find_cause(struct vcsctl *ctl, json_t *cluster)
 {
-	set_cause_from_listener_fault(ctl, cluster);
-	set_cause_from_local_fault(ctl, cluster);
+	set_wait_cause_from_listeners(ctl, cluster);
+	set_wait_cause_from_local_dlm(ctl, cluster);
 }
 
 /* Returns the time since the node became suspect, or -1 if the cluster log has no such entry. */
-static int64_t node_suspect_time_ms(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+static int64_t ms_since_node_became_suspect(struct vcsctl *ctl, const char *cluster,
+					    uint32_t nodeid)
 {
 	struct vcs_error e;
 	json_t *log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, cluster, &e), *entry;
@@ -291,7 +293,7 @@ int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster)
 	if (!*cause || strcmp(vcs_json_str(cluster, "state"), "member"))
 		return -1;
 	if (sscanf(cause, "heartbeat:%u", &nodeid) == 1)
-		return node_suspect_time_ms(ctl, name, nodeid);
+		return ms_since_node_became_suspect(ctl, name, nodeid);
 	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, name, &e);
 	json_array_foreach(listeners, i, listener)
 		if (!strcmp(vcs_json_str(listener, "waiting_for"), cause) &&

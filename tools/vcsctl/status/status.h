@@ -89,7 +89,10 @@ const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t 
 /* Returns this node's filesystems and lockspaces. @listeners is the dump of the listeners. */
 json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners);
 
-/* If any node has a lockspace, add the "direct_io" object of "vcsctl status --json" to @cluster. */
+/*
+ * If any node has a lockspace, add a "direct_io" object to @cluster. The object says whether direct
+ * I/O is safe, and lists the nodes whose DLM lacks the direct I/O fix.
+ */
 void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster);
 
 bool fence_daemon_is_running(void);
@@ -107,12 +110,15 @@ bool fence_daemon_is_running(void);
 bool dlmd_is_needed_but_stopped(const json_t *cluster);
 
 /*
- * Format a refused join as "was refused AGE ago". The past tense is deliberate, because the log
- * does not show whether @cause still applies.
+ * Write "was refused AGE ago" and @cause to @text. The message uses the past tense because the log
+ * does not show whether @cause still prevents the node from joining.
  */
 void format_join_refusal(const char *cause, int64_t time_ns, char *text, size_t len);
 
-/* @reason and the cluster log code @code say why @node is absent. Both are NULL if unknown. */
+/*
+ * Callback for a node that is not a member. @reason (a message) and @code (a cluster log code) say
+ * why the node is absent. Both are NULL if the reason is unknown.
+ */
 typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
 			       const char *code, const char *reason);
 
@@ -143,13 +149,16 @@ int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
 /* Write @cause to @text, with the name of a node in place of its ID. Returns @text. */
 const char *stall_cause_label(struct vcsctl *ctl, const char *cluster, const char *cause,
 			      char text[STALL_TEXT_MAX]);
-/* Write @cause, its age (omitted if negative) and an explanation to @text. Returns @text. */
+/*
+ * Write @cause, how long the wait has lasted (omitted if negative) and an explanation to @text.
+ * Returns @text.
+ */
 const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *cause,
 			  int64_t age_ms, char text[STALL_TEXT_MAX]);
 /* Write the remedy for @cause to @text, or "" if none is known. Returns @text. */
 const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
 			 char text[STALL_TEXT_MAX]);
-/* Write the commands for rejoining after a leave to @text. Returns @text. */
+/* Write the commands that make this node rejoin @cluster to @text. Returns @text. */
 const char *format_rejoin_advice(const char *cluster, char text[STALL_TEXT_MAX]);
 /* Like stall_explain(), but also appends the remedy. */
 const char *stall_explain_with_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,

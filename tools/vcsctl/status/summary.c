@@ -151,9 +151,9 @@ static void print_verbose_fields(const struct summary *s)
 }
 
 /*
- * Count only the votes of online nodes, because an inquorate view still includes unreachable nodes.
- * If the cluster is inquorate despite enough online votes, show the provider's reason instead of a
- * count.
+ * Print the "quorum" field. Count only the votes of online nodes, because an inquorate view still
+ * includes unreachable nodes. If the cluster is inquorate despite enough online votes, show the
+ * provider's reason instead of a count.
  */
 static void print_quorum(const struct summary *s)
 {
@@ -187,7 +187,7 @@ static bool node_is_member_without_vote(const json_t *node)
 }
 
 /* If any nodes satisfy @match, add a line with @text and their names to the "quorum" field. */
-static void print_nodes_in_quorum_field(const struct summary *s, const char *text,
+static void print_quorum_note_for_nodes(const struct summary *s, const char *text,
 					bool (*match)(const json_t *node))
 {
 	json_t *ids = json_array(), *node;
@@ -399,8 +399,8 @@ static const char *fence_method_status_text(const struct summary *s, const json_
 	return strcmp(state, "degraded") ? "ready" : "degraded";
 }
 
-/* Append the progress of @fence. Without quorum, only a pre-quorum fence can be running. */
-static void append_fence_activity(const struct summary *s, char *text, const json_t *fence)
+/* Append the progress of @fence to @text. Without quorum, only a pre-quorum fence can run. */
+static void append_fence_progress(const struct summary *s, char *text, const json_t *fence)
 {
 	uint32_t actor = vcs_json_int(fence, "actor");
 
@@ -420,7 +420,7 @@ static void print_pending_fence(const struct summary *s, const json_t *fence)
 
 	text_append(text, "%s is NOT fenced yet, pending for %s", object_node_label(s, fence),
 		    age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)));
-	append_fence_activity(s, text, fence);
+	append_fence_progress(s, text, fence);
 	print_field(s, "", "%s", text);
 }
 
@@ -654,7 +654,7 @@ static bool advise_on_confirmed_fences(const struct summary *s, char *text)
 }
 
 /* Returns the IDs of the pinged nodes whose "responds_to_ping" equals @responded. */
-static json_t *nodes_by_ping_result(const struct summary *s, bool responded)
+static json_t *node_ids_with_ping_result(const struct summary *s, bool responded)
 {
 	json_t *ids = json_array(), *node;
 	size_t i;
@@ -665,9 +665,9 @@ static json_t *nodes_by_ping_result(const struct summary *s, bool responded)
 	return ids;
 }
 
-static bool advise_on_running_nodes(const struct summary *s, char *text)
+static bool advise_on_pingable_nodes(const struct summary *s, char *text)
 {
-	json_t *ids = nodes_by_ping_result(s, true);
+	json_t *ids = node_ids_with_ping_result(s, true);
 	size_t nr = json_array_size(ids);
 
 	append_node_names(s, text, ids);
@@ -680,11 +680,11 @@ static bool advise_on_running_nodes(const struct summary *s, char *text)
 }
 
 /*
- * @silent lists the nodes that do not respond to ping. Returns the vcsctl command that lets the
- * cluster form without those nodes. Returns NULL if the join of such a node was refused: that node
- * has sent packets, so it may be running behind a firewall that drops ping.
+ * Returns the vcsctl command that lets the cluster form without the nodes in @silent, which do not
+ * respond to ping. Returns NULL if the join of such a node was refused: that node has sent packets,
+ * so it may be running behind a firewall that drops ping.
  */
-static const char *suggest_override_command(const struct summary *s, const json_t *silent)
+static const char *command_to_start_without_nodes(const struct summary *s, const json_t *silent)
 {
 	int64_t margin = 0;
 	const json_t *node, *id;
@@ -703,8 +703,8 @@ static const char *suggest_override_command(const struct summary *s, const json_
 
 static bool advise_on_unreachable_nodes(const struct summary *s, char *text)
 {
-	json_t *ids = nodes_by_ping_result(s, false);
-	const char *override = suggest_override_command(s, ids);
+	json_t *ids = node_ids_with_ping_result(s, false);
+	const char *override = command_to_start_without_nodes(s, ids);
 	size_t nr = json_array_size(ids);
 
 	append_node_names(s, text, ids);
@@ -728,8 +728,8 @@ static void advise_on_quorum(const struct summary *s, char *text)
 	const char *provider = vcs_json_str(s->cluster, "provider");
 
 	/*
-	 * If the network between two nodes has failed, "vcsctl status" on either node advises
-	 * powering off the other node. Therefore also suggest repairing the network.
+	 * If the network between two nodes has failed, each node would advise powering off the
+	 * other. So also suggest repairing the network.
 	 */
 	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, false, text)) {
 		text_append(text, "; if only the network has failed, repair the network instead");
@@ -741,7 +741,7 @@ static void advise_on_quorum(const struct summary *s, char *text)
 		text_append(text, "bring the missing nodes back; see \"corosync-quorumtool\"");
 	else if (strcmp(provider, "cman"))
 		text_append(text, "bring the missing nodes back");
-	else if (!advise_on_running_nodes(s, text))
+	else if (!advise_on_pingable_nodes(s, text))
 		text_append(text, QUORUM_REMEDY);
 }
 
@@ -796,7 +796,7 @@ static void advise_next_step(const struct summary *s, char *text)
 	if (advise_rejoin(s, text) || advise_on_confirmed_fences(s, text))
 		return;
 	if (cluster_in_state(c, "joining") &&
-	    (advise_on_unreachable_nodes(s, text) || advise_on_running_nodes(s, text)))
+	    (advise_on_unreachable_nodes(s, text) || advise_on_pingable_nodes(s, text)))
 		return;
 	if (is_inquorate_member(c))
 		advise_on_quorum(s, text);
@@ -822,8 +822,8 @@ void summary_print(const struct summary *s)
 	if (s->verbose)
 		print_verbose_fields(s);
 	print_quorum(s);
-	print_nodes_in_quorum_field(s, "quorum was forced without", node_is_outdated_and_absent);
-	print_nodes_in_quorum_field(s, "members without a vote:", node_is_member_without_vote);
+	print_quorum_note_for_nodes(s, "quorum was forced without", node_is_outdated_and_absent);
+	print_quorum_note_for_nodes(s, "members without a vote:", node_is_member_without_vote);
 	print_nodes(s);
 	print_links(s);
 	print_fencing(s);

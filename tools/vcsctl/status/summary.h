@@ -34,7 +34,7 @@ struct summary {
 };
 
 void summary_print(const struct summary *s);
-/* Print state, quorum and "waiting for". Of the JSON values, only @s->cluster is used. */
+/* Print the "state", "quorum" and "waiting for" lines. The only JSON input is @s->cluster. */
 void summary_print_brief(const struct summary *s);
 
 #endif
