@@ -36,7 +36,7 @@ _vcsctl_guests()
 	vcsctl guest list -j | sed -n 's/^ *"guest": "\([[:alnum:]._+-]*\)".*/\1/p'
 }
 
-# Print the candidates for an argument of the command $1, after the word $2.
+# Print the possible arguments of the vcsctl command $1. $2 is the previous word.
 _vcsctl_arguments()
 {
 	local help args
@@ -56,7 +56,7 @@ _vcsctl_arguments()
 	fi
 }
 
-# Print the candidates for the word $1, which follows the word $2.
+# Print the possible completions. $1 is the word being completed, and $2 the previous word.
 _vcsctl_words()
 {
 	local -a before=("${COMP_WORDS[@]:1:COMP_CWORD-1}")

@@ -12,7 +12,7 @@ notes=$state/not-built
 logs=$state/log
 version=$(dpkg-query -W -f '${Version}' "$name-dkms")
 
-# record_failure RELEASE REASON
+# record_failure RELEASE REASON: record and print why the kernel RELEASE has no modules.
 record_failure()
 {
 	mkdir -p "$notes"
@@ -20,7 +20,7 @@ record_failure()
 	echo "$name-dkms: no modules for $1: $2" >&2
 }
 
-# clear_failure RELEASE
+# clear_failure RELEASE: delete the kernel's failure record and saved build log.
 clear_failure()
 {
 	rm -f "$notes/$1" "$logs/$1"

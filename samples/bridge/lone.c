@@ -25,7 +25,7 @@ static void exit_on_error(struct vcs_bridge *bridge, int ret)
 }
 
 /* If @ret is -ENOMEM, sleep briefly and return true, so that the caller retries. */
-static bool wait_if_enomem(int ret)
+static bool sleep_if_enomem(int ret)
 {
 	if (ret == -ENOMEM)
 		poll(NULL, 0, DEADLINE_MS / 30);
@@ -54,7 +54,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 		err(1, "cannot generate the cluster UUID");
 	do
 		ret = vcs_bridge_publish_view(bridge, &view);
-	while (wait_if_enomem(ret));
+	while (sleep_if_enomem(ret));
 	exit_on_error(bridge, ret);
 	exit_on_error(bridge, vcs_bridge_set_quorate(bridge, view.uuid, 1, true,
 						     "single-node cluster"));
@@ -64,8 +64,8 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 }
 
 /*
- * Deliver the message immediately: with a single node, submission order is the agreed order.
- * Delivery fails harmlessly if the node has started to leave in the meantime.
+ * Deliver the message immediately, because a single node has no order to agree on. Delivery fails
+ * harmlessly if the node has started to leave in the meantime.
  */
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 		      uint64_t generation, const void *data, size_t len,
@@ -83,7 +83,7 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	next.len = len;
 	do
 		ret = vcs_bridge_deliver(bridge, &next);
-	while (wait_if_enomem(ret));
+	while (sleep_if_enomem(ret));
 	if (ret == -ESHUTDOWN || ret == -ENOENT)
 		return;
 	exit_on_error(bridge, ret);

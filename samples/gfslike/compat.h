@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Compatibility with older kernels: the constness of a module attribute in show(), and opening a
- * block device by path (6.5 changed the mode type, 6.9 the return type).
+ * Compatibility with older kernels, which differ in whether show() takes a const attribute, and in
+ * how a block device is opened by path (6.5 changed the mode type, 6.9 the return type).
  */
 #ifndef MINIGFS_COMPAT_H
 #define MINIGFS_COMPAT_H

@@ -64,8 +64,8 @@ static int minigfs_submit_io_wait(struct minigfs *fs, u64 block, blk_opf_t opf)
 
 /*
  * Wait for the I/O request in flight. The wait is uninterruptible and has no timeout, because a
- * hung disk may still execute the request. The wait cannot deadlock: it blocks only ended() and
- * possibly an unmount, and the I/O request can complete without either of them.
+ * hung disk may still execute the request. The wait cannot deadlock: it blocks only the ended()
+ * callback and possibly an unmount, and the I/O request depends on neither.
  */
 void minigfs_io_drain(struct minigfs *fs)
 {

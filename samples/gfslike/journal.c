@@ -42,7 +42,8 @@ static bool minigfs_owner_has_departed(const struct minigfs *fs, const struct mi
 	return !id || id->incarnation != le64_to_cpu(owner->incarnation);
 }
 
-static void minigfs_owner_set(struct minigfs_owner *owner, const struct minigfs_identity *id)
+static void minigfs_owner_from_identity(struct minigfs_owner *owner,
+					const struct minigfs_identity *id)
 {
 	memset(owner, 0, sizeof(*owner));
 	owner->nodeid = cpu_to_le32(id->nodeid);
@@ -75,7 +76,7 @@ static int minigfs_journal_set_state(struct minigfs *fs, enum minigfs_journal_st
 
 	header->journal.state = cpu_to_le32(state);
 	header->journal.tail = cpu_to_le64(fs->head);
-	minigfs_owner_set(&header->journal.owner, &fs->self);
+	minigfs_owner_from_identity(&header->journal.owner, &fs->self);
 	return minigfs_write_journal_header(fs, fs->jid, header);
 }
 
@@ -83,7 +84,7 @@ static int minigfs_slot_write(struct minigfs *fs, u32 journal, const struct mini
 {
 	union minigfs_block block = { };
 
-	minigfs_owner_set(&block.slot.writer, &fs->self);
+	minigfs_owner_from_identity(&block.slot.writer, &fs->self);
 	block.slot.count = cpu_to_le64(entry->count);
 	block.slot.value = cpu_to_le64(entry->value);
 	block.slot.seq = cpu_to_le64(entry->seq);
@@ -172,7 +173,7 @@ static int minigfs_replay_journal(struct minigfs *fs, u32 index, u64 *head, u32 
 	return 0;
 }
 
-/* Replay a journal that this incarnation mounted earlier and did not unmount cleanly. */
+/* Replay this node's journal, left dirty by an earlier mount in the same incarnation. */
 static int minigfs_replay_own_journal(struct minigfs *fs)
 {
 	u32 count, applied;
@@ -252,7 +253,7 @@ int minigfs_commit_transaction(struct minigfs *fs)
 	entry->seq = fs->head + 1;
 	entry->count = cached->count + 1;
 	entry->value = get_random_u64();
-	minigfs_owner_set(&block.record.owner, &fs->self);
+	minigfs_owner_from_identity(&block.record.owner, &fs->self);
 	block.record.seq = cpu_to_le64(entry->seq);
 	block.record.old_count = cpu_to_le64(cached->count);
 	block.record.new_count = cpu_to_le64(entry->count);
@@ -283,14 +284,14 @@ static int minigfs_load_slot_range(struct minigfs *fs, u32 index)
 		fs->slot_cache[slot].value = le64_to_cpu(block.slot.value);
 	}
 	set_bit(index, fs->loaded_ranges);
-	/* Write to the newly loaded range first, as its slots have not been updated lately. */
+	/* Continue the workload in this range, whose slots have not been updated lately. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
 
 /*
- * Assign a range to @owner, or free it if @owner is NULL. Call only if this node may write the
- * range block; see minigfs_format.h.
+ * Assign a range to @owner, or free the range if @owner is NULL. The caller must be a permitted
+ * writer of the range block, as listed in minigfs_format.h.
  */
 static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 				   const struct minigfs_identity *owner)
@@ -298,8 +299,8 @@ static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 	static const struct minigfs_identity no_owner;
 	union minigfs_block *block = &fs->ranges[index];
 
-	minigfs_owner_set(&block->range.owner, owner ?: &no_owner);
-	minigfs_owner_set(&block->range.writer, &fs->self);
+	minigfs_owner_from_identity(&block->range.owner, owner ?: &no_owner);
+	minigfs_owner_from_identity(&block->range.writer, &fs->self);
 	le64_add_cpu(&block->range.version, 1);
 	clear_bit(index, fs->loaded_ranges);
 	return minigfs_write(fs, minigfs_range_lba(fs, index), MINIGFS_RANGE,
@@ -370,7 +371,7 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 		fs->self.nodeid, nodeid, count, applied);
 	header->journal.state = cpu_to_le32(MINIGFS_RECOVERED);
 	header->journal.tail = cpu_to_le64(head);
-	minigfs_owner_set(&header->journal.recoverer, &fs->self);
+	minigfs_owner_from_identity(&header->journal.recoverer, &fs->self);
 	atomic64_add(count, &fs->stats.replayed);
 	atomic64_inc(&fs->stats.recovered);
 	return minigfs_write_journal_header(fs, index, header);
@@ -432,7 +433,7 @@ int minigfs_recover(struct minigfs *fs)
 	return err || !fs->is_recoverer ? err : minigfs_recover_departed_nodes(fs);
 }
 
-/* For each failed node that has rejoined, give back the range taken over from that node. */
+/* Give each range that was taken over from a failed node back to that node, if it has rejoined. */
 static int minigfs_return_ranges_to_rejoined_nodes(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;

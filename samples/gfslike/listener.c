@@ -14,7 +14,7 @@
 #include <linux/sched/mm.h>
 #include "minigfs.h"
 
-/* While a mount owns no slot range, it checks at this interval for a newly assigned range. */
+/* How often a node that owns no slot range checks whether a range has been assigned to it. */
 #define MINIGFS_POLL_MS		100
 
 void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase)
@@ -54,7 +54,7 @@ static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_c
 	return first;
 }
 
-/* Copy what the work item needs from @change, which the core owns. */
+/* Copy the membership from @change for the work item, because @change belongs to the core. */
 static void minigfs_copy_membership(struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i;
@@ -112,9 +112,9 @@ static void minigfs_start_cb(struct vcs_listener *listener, const struct vcs_cha
 	spectator = fs->phase == MINIGFS_SPECTATOR;
 	spin_unlock(&fs->lock);
 	/*
-	 * A spectator has nothing to recover. A mount that has failed or is unmounting does not
-	 * complete the start; the other members continue the recovery once this listener has left
-	 * the group.
+	 * A spectator (a node without a journal) has nothing to recover. A mount that has failed or
+	 * is unmounting never reports its recovery as done; the other members continue once this
+	 * listener has left the group.
 	 */
 	if (spectator)
 		vcs_listener_done(listener, change->id, 0);
@@ -189,8 +189,8 @@ static bool minigfs_is_disk_error(int err)
 }
 
 /*
- * Clear fs->busy, and set the next phase according to @err, the result of the work. Returns true if
- * stop() was called meanwhile; the caller must then call vcs_listener_stopped().
+ * End one step of the work item, and choose the next phase from the step's result, @err. Returns
+ * true if stop() was called during the step; the caller must then call vcs_listener_stopped().
  */
 static bool minigfs_work_end(struct minigfs *fs, enum minigfs_phase old_phase,
 			     bool closing, int err)
@@ -201,7 +201,7 @@ static bool minigfs_work_end(struct minigfs *fs, enum minigfs_phase old_phase,
 	fs->busy = false;
 	stopped = fs->stop_pending;
 	fs->stop_pending = false;
-	if (fs->phase == old_phase) {	/* an eviction may have changed the phase */
+	if (fs->phase == old_phase) {	/* keep a phase that an eviction has set */
 		if (err && err != -EINTR)
 			minigfs_set_phase_locked(fs, MINIGFS_FAILED);
 		else if (closing)
@@ -224,7 +224,7 @@ static bool minigfs_work_end(struct minigfs *fs, enum minigfs_phase old_phase,
  * Commit one transaction. If this node has not loaded its own slot range yet, first read the range
  * blocks to see which ranges have been assigned to this node.
  */
-static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
+static int minigfs_run_workload_step(struct minigfs *fs, unsigned int *delay_ms)
 {
 	int err;
 
@@ -247,7 +247,7 @@ static int minigfs_run_phase_io(struct minigfs *fs, enum minigfs_phase phase,
 		return minigfs_recover(fs);
 	if (phase == MINIGFS_OPENING)
 		return minigfs_open_journal_and_ranges(fs);
-	return minigfs_run_workload(fs, delay_ms);
+	return minigfs_run_workload_step(fs, delay_ms);
 }
 
 /* Do the I/O for @phase and report the result to the core. Returns true if more work remains. */

@@ -83,7 +83,7 @@ struct minigfs {
 	spinlock_t lock;		/* protects the next five fields */
 	enum minigfs_phase phase;	/* may be read without the lock */
 	bool busy;			/* the work item is running and may do I/O */
-	bool stop_pending;		/* the work item must call vcs_listener_stopped() */
+	bool stop_pending;		/* a stop() awaits vcs_listener_stopped() */
 	bool in_flight;			/* a bio is in flight */
 	bool unmounting;
 	struct completion unmounted;
@@ -106,7 +106,7 @@ struct minigfs {
 	u64 head;			/* last sequence number in the local journal */
 	u32 next_slot;
 	u32 nr_pending;
-	unsigned long *loaded_ranges;	/* bitmap: this node's ranges that are in @slot_cache */
+	unsigned long *loaded_ranges;	/* bitmap of the ranges that are loaded into @slot_cache */
 	struct minigfs_cached_slot *slot_cache;
 	struct minigfs_pending pending[MINIGFS_BATCH_MAX];
 	union minigfs_block *journals;	/* journal headers, as last read */

@@ -70,7 +70,7 @@ struct minigfs_super {
 enum minigfs_journal_state {
 	MINIGFS_CLEAN,		/* unmounted; nothing to replay */
 	MINIGFS_DIRTY,		/* mounted by @owner, which may have failed */
-	MINIGFS_RECOVERED,	/* replayed by @recoverer after @owner departed */
+	MINIGFS_RECOVERED,	/* @owner departed; @recoverer has replayed the journal */
 };
 
 struct minigfs_journal {

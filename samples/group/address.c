@@ -64,7 +64,7 @@ static void on_stop(struct vcs_listener *listener, void *arg)
 
 static void acquire_or_release_address(struct vcs_listener *listener, bool is_owner)
 {
-	/* Keep this member marked dirty for as long as the address may be configured. */
+	/* Stay dirty while the address may be configured, so that a crash gets this node fenced. */
 	if (is_owner)
 		vcs_listener_set_dirty(listener, true);
 	if (is_owner ? address_acquire() : address_release()) {

@@ -153,6 +153,7 @@ $(unit)/pathd/unfence_test: mocked += ioctl close file_read_line open path_is_un
 	poll clock_gettime
 
 $(unit)/watchdogd/daemon_test: mocked += access open close write ioctl readlink symlink unlink \
-	mkdir reboot nanosleep file_read_line file_write_new file_sync log_text reserve_device_wait
+	mkdir reboot nanosleep file_read_line file_write_synced file_sync log_text \
+	reserve_device_wait
 
 -include $(unit_objects:.o=.d) $(sanitized:.o=.d)

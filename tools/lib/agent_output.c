@@ -118,8 +118,8 @@ static bool is_error_line(const char *line)
 }
 
 /*
- * Marks in @chosen the last lines that fit in @space bytes. The last eligible line is marked even
- * if it is too long. Returns the number of marked lines.
+ * Selects as many of the last @lines as fit in @space bytes (only error lines if @errors_only), and
+ * flags them in @chosen. The first line selected may exceed @space. Returns the number selected.
  */
 static size_t select_last_lines(const char *const lines[], size_t nr, size_t space,
 				bool errors_only, bool chosen[])
@@ -300,7 +300,7 @@ static struct match match_secret(const char *text, size_t at, const char *secret
 		match.len = match_base64_secret(text + at, secret, shift);
 		if (!match.len)
 			continue;
-		/* Also mask the adjacent characters, which encode some bits of the secret. */
+		/* Also mask the adjacent base64 characters, which hold some bits of the secret. */
 		match.before = shift && at && base64_value(text[at - 1]) >= 0;
 		match.len += base64_value(text[at + match.len]) >= 0;
 		break;
@@ -348,7 +348,7 @@ static bool is_preceded_by_secret_name(const char *text, size_t at)
  * and the "=" or ":" is at read offset @from. Returns the distance from @from to the value, or 0 if
  * there is no such assignment.
  */
-static size_t match_secret_assignment(const char *text, size_t from, size_t to)
+static size_t secret_assignment_value_offset(const char *text, size_t from, size_t to)
 {
 	const char *sign = text + from;
 	size_t len = *sign == ':' ? 1 + strspn(sign + 1, " ") : *sign == '=';
@@ -367,7 +367,7 @@ static size_t assigned_value_length(const char *value)
 }
 
 /* Writes up to @len bytes of MASK at offset @to of @text. Returns the offset after the mask. */
-static size_t write_mask(char *text, size_t to, size_t len)
+static size_t write_redaction_mask(char *text, size_t to, size_t len)
 {
 	size_t i;
 
@@ -385,10 +385,11 @@ void redact_secrets(char *text, const struct device *device)
 		match = match_any_secret(text, from, device);
 		if (match.len) {
 			from += match.len;
-			to = write_mask(text, to - match.before, match.before + match.len);
+			to = write_redaction_mask(text, to - match.before,
+						  match.before + match.len);
 			continue;
 		}
-		value = match_secret_assignment(text, from, to);
+		value = secret_assignment_value_offset(text, from, to);
 		len = value ?: 1;
 		memmove(text + to, text + from, len);
 		from += len;
@@ -396,7 +397,7 @@ void redact_secrets(char *text, const struct device *device)
 		if (value) {
 			len = assigned_value_length(text + from);
 			from += len;
-			to = write_mask(text, to, len);
+			to = write_redaction_mask(text, to, len);
 		}
 	}
 	text[to] = '\0';

@@ -46,9 +46,11 @@ void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const ch
  * failure, returns false and sets errno.
  */
 bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *list);
-/* Returns true if all nodes of @list were recorded before this host last booted. */
+/* Returns true if the record has all nodes of @list, and was written during an earlier boot. */
 bool bootstrap_record_predates_boot(const char *cluster, const struct bootstrap_nodes *list);
-/* Check that @list has each recorded node. If not, store the first missing node in @omitted. */
+/*
+ * Check that no node of the record is missing from @list. Stores the first missing one in @omitted.
+ */
 enum bootstrap_result bootstrap_record_check(const char *cluster,
 					     const struct bootstrap_nodes *list,
 					     struct bootstrap_node *omitted);

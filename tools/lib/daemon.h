@@ -10,9 +10,9 @@
 void daemon_init(const char *name, bool foreground);
 
 /*
- * Lock the daemon's memory, keep its allocations from waiting for cluster I/O, exempt it from the
- * OOM killer and set nice -20. Failures are logged. New threads and child processes inherit the
- * nice value, so they must set their own priority before running another program.
+ * Lock the daemon's memory, keep memory reclaim in the daemon from waiting for I/O, exempt the
+ * daemon from the OOM killer and set nice -20. Failures are logged. New threads and child processes
+ * inherit the nice value, so they must set their own priority before running another program.
  */
 void daemon_protect_from_starvation(void);
 

@@ -28,8 +28,8 @@ bool declared_off_add(const char *cluster, uint32_t nodeid)
 
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
 		mkdir(record_dirs[i], 0755);
-		saved |= file_write_new(format_record_path(record_dirs[i], cluster, nodeid),
-					0644, "", 0);
+		saved |= file_write_synced(format_record_path(record_dirs[i], cluster, nodeid),
+					   0644, "", 0);
 	}
 	return saved;
 }

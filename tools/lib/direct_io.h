@@ -20,7 +20,7 @@
 #define DIRECT_IO_GROUP	"direct-io"
 #define DLM_FIX_PACKAGE	"vcs-dlm-dkms"
 
-/* Flags for the groups that a node is in. */
+/* Bits that record which of the DLM-related groups a node has joined. */
 enum {
 	IN_HEALTH_GROUP = 1,	/* the node has a lockspace, or is about to join one */
 	IN_LOCKSPACE = 2,

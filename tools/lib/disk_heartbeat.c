@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Updates and compares the block that holds the disk heartbeats. */
+/* Updates a node's slot in the disk heartbeat block, and detects which slots have changed. */
 #include <endian.h>
 #include <string.h>
 #include "disk_heartbeat.h"
@@ -31,8 +31,8 @@ bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint
 	return true;
 }
 
-uint32_t heartbeat_slot_writer(const struct heartbeat_block *before,
-			       const struct heartbeat_block *after, size_t index)
+uint32_t heartbeat_slot_changed_by(const struct heartbeat_block *before,
+				   const struct heartbeat_block *after, size_t index)
 {
 	const struct heartbeat_slot *slot = &after->slots[index];
 

@@ -35,7 +35,7 @@ struct heartbeat_block {
 /* Updates the slot of @nodeid. Fails, and changes nothing, if @block holds non-heartbeat data. */
 bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint64_t random);
 /* Returns the ID of the node that wrote slot @index, or 0 if the slot is free or unchanged. */
-uint32_t heartbeat_slot_writer(const struct heartbeat_block *before,
-			       const struct heartbeat_block *after, size_t index);
+uint32_t heartbeat_slot_changed_by(const struct heartbeat_block *before,
+				   const struct heartbeat_block *after, size_t index);
 
 #endif

@@ -35,7 +35,7 @@ bool path_is_unchanged(const struct path *path)
 	       !strcmp(current.wwid, path->wwid);
 }
 
-static int path_cmp_wwid(const void *a, const void *b)
+static int path_cmp_by_wwid_and_name(const void *a, const void *b)
 {
 	const struct path *first = a, *second = b;
 
@@ -55,11 +55,11 @@ bool path_list_read(struct path_list *list)
 						 basename(found.gl_pathv[i]));
 	globfree(&found);
 	if (list->paths)
-		qsort(list->paths, list->nr, sizeof(*list->paths), path_cmp_wwid);
+		qsort(list->paths, list->nr, sizeof(*list->paths), path_cmp_by_wwid_and_name);
 	return list->paths;
 }
 
-struct path_list path_list_select_wwid(const struct path_list *list, const char *wwid)
+struct path_list path_list_filter_by_wwid(const struct path_list *list, const char *wwid)
 {
 	struct path_list part = { list->paths, 0 };
 	struct path *path;

@@ -36,7 +36,7 @@ bool path_is_unchanged(const struct path *path);
 /* List all paths, sorted by WWID. The caller frees @list->paths. Returns false on failure. */
 bool path_list_read(struct path_list *list);
 /* Return the sublist of @list that contains the paths to the disk @wwid. */
-struct path_list path_list_select_wwid(const struct path_list *list, const char *wwid);
+struct path_list path_list_filter_by_wwid(const struct path_list *list, const char *wwid);
 /* If a multipath device uses @path, copy that device's name, such as "dm-0", to @map. */
 bool path_find_multipath_map(const struct path *path, char map[PATH_NAME_SIZE]);
 

@@ -10,7 +10,7 @@
 #define DLM_HEALTH_GROUP	"dlm"
 #define DLM_GROUP_PREFIX	"dlm:"
 
-/* Returns the name of the lockspace, or NULL if @group does not belong to a lockspace. */
+/* Returns NAME if @group is the lockspace group "dlm:NAME", and otherwise NULL. */
 static inline const char *dlm_group_lockspace_name(const char *group)
 {
 	size_t len = strlen(DLM_GROUP_PREFIX);

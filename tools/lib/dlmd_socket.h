@@ -14,14 +14,14 @@ static const struct sockaddr_un dlmd_socket_address = { AF_UNIX, "/run/vcs-dlmd.
 
 /*
  * Format of a reply line for a POSIX lock that a node held when it failed: device, node ID, inode
- * number, first and last byte. vcs-dlmd lists the lock from the recovery that handles the failure
- * until the filesystem's next recovery.
+ * number, first and last byte. vcs-dlmd lists such locks only for the nodes whose failure was
+ * handled by the filesystem's latest recovery.
  */
 #define DLMD_FAILED_LOCK	"failed-lock %ju %u %llu %llu %llu"
 /* Format of the line that ends the DLMD_FAILED_LOCK lines for one device and node ID. */
 #define DLMD_FAILED_END		"failed-end %ju %u"
 
-/* Connects to vcs-dlmd. Returns a stream of its reply, with a timeout for each read, or NULL. */
+/* Connects to vcs-dlmd, and returns a stream for reading the reply, or NULL. Reads can time out. */
 FILE *dlmd_socket_open(void);
 
 #endif

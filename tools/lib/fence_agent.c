@@ -26,7 +26,7 @@
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits for a killed agent, which may be in uninterruptible sleep. */
 #define ABORT_MS	1000
-/* Maximum number of unkillable agents that the daemon stops waiting for; each one uses memory. */
+/* Limit on the agents that were abandoned after surviving SIGKILL, as each still uses memory. */
 #define ABANDONED_MAX	16
 
 struct agent {
@@ -199,16 +199,16 @@ static void agent_report_unkillable(struct agent *agent)
 	agent_abandon(agent);
 }
 
-static void on_agent_grace_expired(struct watch *watch);
+static void on_agent_kill_timer_expired(struct watch *watch);
 
 static void agent_send_sigkill(struct agent *agent)
 {
 	agent->killed = true;
 	kill(agent->pid, SUBREAPER_SIGKILL);
-	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, on_agent_grace_expired);
+	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, on_agent_kill_timer_expired);
 }
 
-static void on_agent_grace_expired(struct watch *watch)
+static void on_agent_kill_timer_expired(struct watch *watch)
 {
 	struct agent *agent = watch_owner(watch, struct agent, timer);
 
@@ -223,7 +223,7 @@ static void on_agent_timeout(struct watch *watch)
 
 	agent->timed_out = true;
 	kill(agent->pid, SIGTERM);
-	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, on_agent_grace_expired);
+	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, on_agent_kill_timer_expired);
 }
 
 /* Timer callback: reports that the agent could not be started, and frees the agent. */
@@ -350,7 +350,7 @@ struct agent_call {
 	struct agent_result result;
 };
 
-static void on_agent_run_done(void *arg, const struct agent_result *result)
+static void on_synchronous_agent_done(void *arg, const struct agent_result *result)
 {
 	struct agent_call *call = arg;
 
@@ -363,7 +363,8 @@ struct agent_result agent_run(const struct device *device, const char *action)
 {
 	struct agent_call call = { .loop = loop_new() };
 
-	agent_start(call.loop, device, action, device->timeout * 1000ULL, on_agent_run_done, &call);
+	agent_start(call.loop, device, action, device->timeout * 1000ULL,
+		    on_synchronous_agent_done, &call);
 	loop_run(call.loop);
 	loop_free(call.loop);
 	return call.result;
@@ -371,7 +372,7 @@ struct agent_result agent_run(const struct device *device, const char *action)
 
 void agent_kill(struct agent *agent)
 {
-	/* An agent that failed to start has no process to kill, and its callback is pending. */
+	/* An agent that failed to start has no process; a timer will report the failure. */
 	if (agent->process.source)
 		agent_send_sigkill(agent);
 }

@@ -15,7 +15,7 @@
 struct agent_output {
 	size_t len;
 	bool truncated;		/* the middle of the output was dropped */
-	/* Once sanitized: NUL-terminated lines, followed by an empty string. */
+	/* After agent_output_sanitize(): NUL-terminated lines, followed by an empty string. */
 	char text[AGENT_OUTPUT_MAX + 2];
 };
 
@@ -25,7 +25,9 @@ void agent_output_sanitize(struct agent_output *output, const struct device *dev
 /* Joins the most relevant lines of sanitized output into one line of at most @size bytes. */
 void agent_output_summarize(const struct agent_output *output, char *line, size_t size);
 
-/* Returns true if @name suggests a secret value and does not end in file, path or script. */
+/*
+ * Returns true if the option @name looks like a secret's, unless it ends in file, path or script.
+ */
 bool is_secret_name(const char *name);
 /* Masks the secrets of @device in @text, including their quoted and encoded forms. */
 void redact_secrets(char *text, const struct device *device);

@@ -15,14 +15,14 @@
 #include "fence_agent.h"
 #include "fence_conf.h"
 
-static void section_clear(struct section *section)
+static void section_free_contents(struct section *section)
 {
 	size_t i;
 
 	free(section->cluster);
-	device_clear(&section->own);
+	device_free_contents(&section->own);
 	for (i = 0; i < section->nr_devices; i++)
-		device_clear(&section->devices[i]);
+		device_free_contents(&section->devices[i]);
 	free(section->devices);
 	for (i = 0; i < section->nr_levels; i++)
 		free(section->levels[i].names);
@@ -39,12 +39,12 @@ void config_free(struct config *config)
 		free(config->clusters[i]);
 	free(config->clusters);
 	for (i = 0; i < config->nr_nodes; i++)
-		section_clear(&config->nodes[i]);
+		section_free_contents(&config->nodes[i]);
 	free(config->nodes);
 	for (i = 0; i < config->nr_devices; i++)
-		device_clear(&config->devices[i]);
+		device_free_contents(&config->devices[i]);
 	free(config->devices);
-	section_clear(&config->defaults);
+	section_free_contents(&config->defaults);
 	free(config);
 }
 
@@ -118,7 +118,7 @@ uint64_t device_digest(const struct device *device)
 	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
-	/* Hash the type (power or storage), so that changing it invalidates a passed fence test. */
+	/* Include the device type in the digest, so that a new type requires a new fence test. */
 	if (device->storage)
 		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
@@ -216,7 +216,7 @@ struct target *config_build_target(const struct config *config, const char *clus
 	return target;
 }
 
-/* Construction of struct target, the resolved fence configuration of one node */
+/* The functions below build struct target, the resolved fence configuration of one node. */
 
 static char *xstrdup(const char *text)
 {
@@ -342,7 +342,7 @@ static const struct device *section_find_device(const struct section *section, c
  * Returns true if the administrator probably forgot the plug in @section: other nodes have a plug
  * on @device, but @section sets no plug, agent or option (such as a BMC address) for that device.
  */
-static bool plug_is_missing_for_node(const struct device *device,
+static bool node_lacks_required_plug(const struct device *device,
 				     const struct section *section, const struct config *config)
 {
 	const struct device *own = section_find_device(section, device->name), *other;
@@ -394,8 +394,8 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 				       "%s does not power off the node: set type = storage",
 				       agent_basename(device));
 	inherit_common_settings(device, &builtin);
-	/* Skip the check for [default] (node ID 0), which never has a plug. */
-	if (nodeid && plug_is_missing_for_node(device, section, config))
+	/* [default] (node ID 0) never has a plug, so do not require one. */
+	if (nodeid && node_lacks_required_plug(device, section, config))
 		return set_build_error(error, device->line,
 				       "[node %u] has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
 				       nodeid, device->name ?: "", device->name ? "." : "");
@@ -443,7 +443,7 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
  * If fence levels are used, each agent, plug and option must belong to a named device. Fails if
  * @section has such a setting without a device name.
  */
-static bool check_no_unnamed_device(const struct section *section, struct build_error *error)
+static bool reject_unnamed_device_settings(const struct section *section, struct build_error *error)
 {
 	const struct device *own = &section->own;
 
@@ -464,7 +464,8 @@ static bool add_devices_from_levels(struct target *target, const struct section 
 	bool ok = true;
 	size_t i;
 
-	if (!check_no_unnamed_device(from, error) || !check_no_unnamed_device(section, error))
+	if (!reject_unnamed_device_settings(from, error) ||
+	    !reject_unnamed_device_settings(section, error))
 		return false;
 	for (i = 0; i < from->nr_levels && ok; i++) {
 		names = xstrdup(from->levels[i].names);
@@ -582,7 +583,7 @@ uint64_t target_max_attempt_ms(const struct target *target)
 	return ms;
 }
 
-void device_clear(struct device *device)
+void device_free_contents(struct device *device)
 {
 	size_t i;
 
@@ -604,13 +605,13 @@ void target_free(struct target *target)
 	if (!target)
 		return;
 	for (i = 0; i < target->nr_devices; i++)
-		device_clear(&target->devices[i]);
+		device_free_contents(&target->devices[i]);
 	free(target->devices);
 	free(target->cluster);
 	free(target);
 }
 
-/* File ownership checks */
+/* Checks that unprivileged users cannot modify a fence agent or the files that it uses */
 
 #define LINKS_MAX	40	/* the kernel's symlink limit */
 

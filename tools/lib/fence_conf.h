@@ -27,7 +27,7 @@ struct device {
 	unsigned int level;	/* fence level, starting at 1 */
 	unsigned int line;	/* first line of fence.conf that mentions the device */
 	char *agent;		/* absolute path of the fence agent */
-	char *plug;		/* identifies the node to the agent */
+	char *plug;		/* outlet or VM name by which the agent finds the node */
 	char *action;		/* "off" or "reboot" */
 	int timeout;		/* time limit for one run of the agent, in seconds */
 	int verify;		/* if 1, confirm each fence with the agent's "status" action */
@@ -62,7 +62,7 @@ struct config {
 	bool readable_by_others;	/* the file is group- or world-readable */
 	bool cycle_ignored;		/* the file sets method=cycle, which is ignored */
 	int parallel;			/* maximum number of concurrent fences */
-	size_t nr_clusters;		/* entries in clusters=; 0 means all clusters */
+	size_t nr_clusters;		/* number of names in "clusters ="; 0 means all clusters */
 	char **clusters;
 	struct section defaults;
 	size_t nr_nodes;
@@ -77,7 +77,7 @@ struct target {
 	char *cluster;			/* CLUSTER in [node CLUSTER/N], or NULL */
 	/* ID of another node that is configured with the same device and plug, or 0 */
 	uint32_t duplicate_nodeid;
-	char duplicate_name[NODE_NAME_SIZE];	/* that node's name; set by the caller */
+	char duplicate_name[NODE_NAME_SIZE];	/* name of @duplicate_nodeid; set by the caller */
 	int retries;
 	int retry_delay;	/* in seconds */
 	size_t nr_devices;
@@ -91,7 +91,7 @@ struct target {
 
 /* Returns @path as an absolute path, which the caller frees. */
 char *make_absolute_path(const char *path);
-/* Returns NULL if the file is invalid, with "FILE:LINE: message" in @error. */
+/* Loads fence.conf from @path. On failure, returns NULL with "FILE:LINE: message" in @error. */
 struct config *config_load(const char *path, char *error);
 void config_free(struct config *config);
 
@@ -105,11 +105,13 @@ const struct section *config_find_section(const struct config *config,
  */
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
 /*
- * Returns true if a nodelist version later than @stored_version carries a change to fence.conf.
- * @user_data is the current nodelist's user data; see vcsctl/nodelist/nodelist.h.
+ * Returns true if the nodelist's @user_data records a change to fence.conf that was made after
+ * config_version @stored_version. vcsctl/nodelist/nodelist.h describes the user data.
  */
 bool fence_conf_changed_since_version(json_t *user_data, int64_t stored_version);
-/* Returns NULL if the node has no fence device. Free the result with target_free(). */
+/*
+ * Returns a node's fence configuration, to be freed with target_free(); NULL if it has no device.
+ */
 struct target *config_build_target(const struct config *config, const char *cluster,
 				   uint32_t nodeid);
 void target_free(struct target *target);
@@ -119,7 +121,7 @@ void target_free(struct target *target);
  * redundant power supplies are all off at once, and recovery does not wait for the power-on.
  */
 const char *target_fence_action(const struct target *target, size_t device);
-/* Returns true if @option is secret. Excludes the option "key", which is a SCSI reservation key. */
+/* Returns true if @option is a password. The option "key", a SCSI reservation key, is not one. */
 bool option_is_password(const struct option_pair *option);
 /* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
 bool have_same_agent_and_options(const struct device *a, const struct device *b);
@@ -150,7 +152,7 @@ struct build_error {
 struct target *target_build(const struct config *config,
 			    const struct section *section, uint32_t nodeid,
 			    struct build_error *error);
-void device_clear(struct device *device);
+void device_free_contents(struct device *device);
 
 /*
  * Checks that only root or the effective user can modify @path, its parent directories and any

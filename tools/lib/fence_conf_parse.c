@@ -103,7 +103,7 @@ static int set_action(struct parser *p, struct device *device, const char *value
 	return set_string(p, &device->action, "action", value);
 }
 
-static int set_type(struct parser *p, struct device *device, const char *value)
+static int set_device_type(struct parser *p, struct device *device, const char *value)
 {
 	if (device->storage != CONFIG_UNSET)
 		return ini_file_fail_duplicate_key(&p->file, "type");
@@ -178,7 +178,7 @@ static int parse_device_key(struct parser *p, struct device *device, const char 
 	if (!strcmp(key, "action"))
 		return set_action(p, device, value);
 	if (!strcmp(key, "type"))
-		return set_type(p, device, value);
+		return set_device_type(p, device, value);
 	if (!strcmp(key, "timeout"))
 		return set_number(p, &device->timeout, key, value, 1, 3600);
 	if (!strcmp(key, "verify"))

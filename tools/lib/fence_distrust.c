@@ -51,7 +51,7 @@ static void format_clearance_path(char *path, const char *directory, const char 
 		 device_address_digest(device), incarnation);
 }
 
-/* Returns the address of the list pointer to the device's record, or of the list's final NULL. */
+/* Finds the record of @device. Returns a pointer to its list link, which is NULL if not found. */
 static struct unsaved_record **find_in_memory_record(const char *cluster, uint32_t nodeid,
 						     const struct device *device)
 {
@@ -175,7 +175,7 @@ void distrust_mark_cleared(const char *cluster, uint32_t nodeid, const struct de
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
 		mkdir(record_dirs[i], 0755);
 		format_clearance_path(path, record_dirs[i], cluster, nodeid, device, incarnation);
-		if (access(path, F_OK) && !file_write_new(path, 0644, "", 0))
+		if (access(path, F_OK) && !file_write_synced(path, 0644, "", 0))
 			log_text(LOG_ERR, "cannot create %s: %m", path);
 	}
 	known = distrust_lookup(cluster, nodeid, device);

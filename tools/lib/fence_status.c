@@ -11,7 +11,7 @@
 
 #define STATUS_OFF	"ok, the node is OFF"
 #define PARALLEL_MAX	8	/* maximum number of concurrent agents, to limit memory use */
-#define POWER_LOSS_DETECT_MS	5000	/* time for a powered-off member to become suspect */
+#define POWER_LOSS_DETECT_MS	5000	/* time for the cluster to notice a power loss */
 
 #define WRONG_KEY_MISSING \
 	"WRONG: reports OFF, but the node is reachable: its reservation key is missing"
@@ -85,7 +85,7 @@ static bool target_is_live_member(const struct target *target)
 }
 
 /* Returns an error message if the query's result shows a misconfigured device, or NULL. */
-static const char *query_find_misconfig(const struct query *q)
+static const char *query_misconfiguration_message(const struct query *q)
 {
 	const struct target *target = q->target;
 	static char text[256];
@@ -105,7 +105,7 @@ static const char *query_find_misconfig(const struct query *q)
 
 static void query_report_result(struct query_batch *batch, const struct query *q)
 {
-	const char *problem = query_find_misconfig(q);
+	const char *problem = query_misconfiguration_message(q);
 	const struct device_status status = {
 		.target = q->target,
 		.device = q->device,
@@ -119,7 +119,7 @@ static void query_report_result(struct query_batch *batch, const struct query *q
 
 static void query_start(struct query *q);
 
-static void batch_report_and_start_queries(struct query_batch *batch)
+static void batch_report_results_and_start_queries(struct query_batch *batch)
 {
 	size_t i;
 
@@ -146,7 +146,7 @@ static void query_complete(struct query *q, const char *ok_text, const struct ag
 		if (strcmp(result->output->text, result->summary))
 			q->output = *result->output;
 	}
-	batch_report_and_start_queries(q->batch);
+	batch_report_results_and_start_queries(q->batch);
 }
 
 static bool agent_exited_with(const struct agent_result *result, int code)
@@ -233,7 +233,7 @@ void fence_query_devices(struct target *const *targets, size_t nr, device_status
 	for (i = 0; i < batch.nr; i++)
 		batch.list[i].batch = &batch;
 	if (batch.nr) {
-		batch_report_and_start_queries(&batch);
+		batch_report_results_and_start_queries(&batch);
 		loop_run(batch.loop);
 	}
 	loop_free(batch.loop);

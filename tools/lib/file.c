@@ -52,7 +52,7 @@ bool file_read_devno(dev_t *device, const char *path)
 	return true;
 }
 
-bool file_write_new(const char *path, mode_t mode, const void *data, size_t len)
+bool file_write_synced(const char *path, mode_t mode, const void *data, size_t len)
 {
 	int fd;
 
@@ -60,7 +60,7 @@ bool file_write_new(const char *path, mode_t mode, const void *data, size_t len)
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return false;
-	errno = ENOSPC;	/* preset, because a short write does not set errno */
+	errno = ENOSPC;	/* reported for a short write, which does not set errno */
 	if (write(fd, data, len) == (ssize_t)len && !fchmod(fd, mode) && !fsync(fd))
 		return !close(fd);
 	close(fd);
@@ -93,7 +93,7 @@ int file_replace(const char *path, const void *data, size_t len)
 	if (!realpath(path, real))
 		snprintf(real, sizeof(real), "%s", path);
 	snprintf(new, sizeof(new), "%s.new", real);
-	if (file_write_new(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
+	if (file_write_synced(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
 	    !rename(new, real))
 		return file_sync_with_dir(real);
 	err = errno;

@@ -16,7 +16,7 @@ bool file_read_value(char *value, size_t size, const char *path, const char *key
 bool file_read_devno(dev_t *device, const char *path);
 
 /* Create or replace a file, and sync it. On failure, returns false and sets errno. */
-bool file_write_new(const char *path, mode_t mode, const void *data, size_t len);
+bool file_write_synced(const char *path, mode_t mode, const void *data, size_t len);
 /* Sync a file or directory. On failure, returns false and sets errno. */
 bool file_sync(const char *path);
 /*

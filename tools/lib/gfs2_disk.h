@@ -29,7 +29,7 @@ struct disk {
 		      unsigned int nr, size_t len);
 	/* Flushes the write cache of the device. */
 	bool (*sync)(struct disk *disk);
-	void *arg;	/* for a caller that supplies its own operations */
+	void *arg;	/* private data for custom read, write and sync operations */
 };
 
 /* Sets @path to the /dev path of @device. On failure, leaves @path unchanged. */

@@ -56,10 +56,10 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 
 struct dir_walk {
 	struct layout *layout;
-	/* Called for each entry. Returns NULL or an error message. */
+	/* Called for each directory entry. Returns NULL or an error message. */
 	const char *(*fn)(const struct gfs2_dirent *entry, const char *name, size_t len, void *arg);
 	void *arg;
-	uint32_t nr_entries;	/* found so far */
+	uint32_t nr_entries;	/* directory entries found so far */
 };
 
 static const char corrupt_index_text[] = "the journal index is corrupt";
@@ -95,7 +95,7 @@ static const char *walk_dirent_block(struct dir_walk *walk, const uint8_t *data,
  * code handles neither case, because the names of LAYOUT_JOURNALS_MAX journals cause no such
  * overflow, even with the smallest block size.
  */
-static const char *walk_leaves(struct dir_walk *walk, const struct gfs2_dinode *inode)
+static const char *walk_dir_leaf_blocks(struct dir_walk *walk, const struct gfs2_dinode *inode)
 {
 	uint8_t leaf[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
 	const __be64 *table = (const void *)(inode + 1);
@@ -112,7 +112,7 @@ static const char *walk_leaves(struct dir_walk *walk, const struct gfs2_dinode *
 			return "cannot read the journal index";
 		error = walk_dirent_block(walk, leaf, sizeof(struct gfs2_leaf));
 	}
-	/* The walk misses entries if GFS2 has written only some blocks of a leaf split so far. */
+	/* Entries can be missing on disk while GFS2 is in the middle of splitting a leaf block. */
 	if (!error && walk->nr_entries < be32toh(inode->di_entries))
 		return "the journal index is incomplete";
 	return error;
@@ -133,7 +133,7 @@ static const char *walk_dir_entries(struct layout *layout, uint64_t at,
 	if (inode->di_height)
 		return "too many journals";
 	if (be32toh(inode->di_flags) & GFS2_DIF_EXHASH)
-		return walk_leaves(&walk, inode);
+		return walk_dir_leaf_blocks(&walk, inode);
 	return walk_dirent_block(&walk, data, sizeof(*inode));
 }
 
@@ -145,8 +145,8 @@ static const char *match_jindex_entry(const struct gfs2_dirent *entry, const cha
 	return NULL;
 }
 
-static const char *add_journal_entry(const struct gfs2_dirent *entry, const char *name, size_t len,
-				     void *arg)
+static const char *record_journal_inode(const struct gfs2_dirent *entry, const char *name,
+					size_t len, void *arg)
 {
 	struct layout *layout = arg;
 	char expected[16];
@@ -178,7 +178,7 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	if (!error)
 		error = walk_dir_entries(layout, master, match_jindex_entry, &index);
 	if (!error)
-		error = walk_dir_entries(layout, index, add_journal_entry, layout);
+		error = walk_dir_entries(layout, index, record_journal_inode, layout);
 	if (error)
 		return error;
 	for (i = 0; i < layout->nr_journals; i++)

@@ -32,7 +32,7 @@ struct layout_journal {
 
 /* Checks for a GFS2 metadata header of @type, a GFS2_METATYPE_* value. */
 bool layout_block_has_type(const void *block, uint32_t type);
-/* The next two functions return NULL on success, or an error message. */
+/* layout_read() and layout_open_journal() return NULL on success, or an error message. */
 const char *layout_read(struct layout *layout, struct disk *disk);
 const char *layout_open_journal(struct layout_journal *journal, struct layout *layout,
 				unsigned int number);

@@ -33,7 +33,7 @@ int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Returns @text if it looks like a key name, or "***" if it might be a password. */
 const char *ini_file_safe_name(const char *text);
-/* Shorthands for common ini_file_fail() messages. */
+/* Wrappers around ini_file_fail() that report an unknown section or a duplicate key. */
 int ini_file_fail_unknown_section(struct ini_file *ini, const char *title);
 int ini_file_fail_duplicate_key(struct ini_file *ini, const char *key);
 /* Parses a number from @min to @max. Returns 0, or records an error and returns -1. */

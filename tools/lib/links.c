@@ -83,7 +83,7 @@ bool nodes_share_link(const struct node_links *a, const struct node_links *b, un
 	return a->addr[link].family && a->addr[link].family == b->addr[link].family;
 }
 
-/* Returns a zeroed entry, or NULL if there is no room. */
+/* Appends a zeroed node entry to @links and returns the entry, or NULL if @links is full. */
 static struct node_links *cluster_links_add(struct cluster_links *links)
 {
 	if (links->nr == VCS_NODELIST_MAX_NODES)
@@ -168,7 +168,7 @@ static void read_corosync_conf(struct cluster_links *links, FILE *file, struct t
 	corosync_conf_walk_nodes(file, add_corosync_node, &reader);
 }
 
-static void parse_userbridge_nodeid(const struct vcs_message *message, void *nodeid)
+static void parse_local_nodeid_if_userbridge(const struct vcs_message *message, void *nodeid)
 {
 	if (!strcmp(vcs_message_string(message, VCS_A_PROVIDER), "userbridge") &&
 	    vcs_message_u32(message, VCS_A_STATE) != VCS_CLUSTER_LEFT)
@@ -184,7 +184,7 @@ static bool update_from_corosync(struct cluster_links *links, struct vcs_client 
 
 	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
-	if (vcs_client_call(client, parse_userbridge_nodeid, &nodeid) || !nodeid)
+	if (vcs_client_call(client, parse_local_nodeid_if_userbridge, &nodeid) || !nodeid)
 		return false;
 	file = fopen(COROSYNC_CONF_PATH, "re");
 	if (!file)

@@ -19,7 +19,7 @@ struct link_addr {
 struct node_links {
 	uint32_t nodeid;
 	struct link_addr addr[VCS_LINKS_MAX];
-	enum vcs_link_state state[VCS_LINKS_MAX];	/* always unknown with corosync */
+	enum vcs_link_state state[VCS_LINKS_MAX];	/* unknown if corosync is the provider */
 };
 
 struct cluster_links {
@@ -29,7 +29,7 @@ struct cluster_links {
 	struct timespec corosync_mtime;		/* mtime of corosync.conf when read, or 0 */
 };
 
-/* Returns false unless @text is a numeric IPv4 or IPv6 address. */
+/* Parses a numeric IPv4 or IPv6 address. Returns false if @text is anything else. */
 bool link_addr_parse(struct link_addr *addr, const char *text);
 /* Formats @addr into @text and returns @text. An unused link gives an empty string. */
 const char *link_addr_text(const struct link_addr *addr, char text[INET6_ADDRSTRLEN]);
@@ -55,7 +55,7 @@ bool nodes_share_link(const struct node_links *a, const struct node_links *b, un
  */
 bool cluster_links_update(struct cluster_links *links, struct vcs_client *client,
 			  const char *cluster);
-/* Returns NULL if @nodeid is not listed. */
+/* Returns the link addresses of node @nodeid, or NULL if the node is not in @links. */
 const struct node_links *cluster_links_find(const struct cluster_links *links, uint32_t nodeid);
 
 /* The network interface that has the local address of a link. */
@@ -64,7 +64,9 @@ struct link_interface {
 	struct link_addr addr, netmask;
 };
 
-/* Returns false if no interface has @addr. The loopback interface is ignored. */
+/*
+ * Finds the local interface, other than loopback, that has @addr. Returns false if there is none.
+ */
 bool link_interface_find(struct link_interface *interface, const struct link_addr *addr);
 /* Returns true if @peer is in the subnet of @interface, so that no router is in between. */
 bool link_subnet_contains(const struct link_interface *interface, const struct link_addr *peer);

@@ -4,7 +4,7 @@
 #include "clock.h"
 #include "marker_group.h"
 
-/* Delay before retrying a rejected join, because each rejection is written to the cluster log. */
+/* Delay before retrying a rejected join, so that the rejections do not flood the cluster log. */
 #define REJECTED_RETRY_MS	5000
 
 static void marker_on_stop(struct vcs_listener *listener, void *arg)

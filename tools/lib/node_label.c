@@ -21,7 +21,7 @@ struct section_label section_label(uint32_t nodeid, const char *name)
 }
 
 struct name_search {
-	struct ini_file ini;	/* must be first: the callback casts it */
+	struct ini_file ini;	/* must be first: the callback casts it to this struct */
 	uint32_t nodeid;
 	char *name;
 };

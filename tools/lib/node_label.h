@@ -7,7 +7,7 @@
 
 #define NODE_NAME_SIZE	256
 
-/* Returned by value, so that a call can be an argument of printf(). */
+/* A section name for messages. A struct, so that section_label().text can be passed to printf(). */
 struct section_label {
 	char text[96];
 };

@@ -25,8 +25,8 @@ struct program {
  *
  * @equal: if true, drop the packet on a mismatch; if false, drop it on a match.
  */
-static void filter_require_field(struct program *program, uint32_t offset, uint32_t value,
-				 bool equal)
+static void filter_add_comparison(struct program *program, uint32_t offset, uint32_t value,
+				  bool equal)
 {
 	const struct sock_filter code[] = {
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset),
@@ -47,12 +47,12 @@ static int attach_filter(int fd, int family, const void *address)
 	struct sock_fprog filter;
 	uint32_t word;
 
-	filter_require_field(&program, SKF_AD_OFF + SKF_AD_PKTTYPE, PACKET_OUTGOING, false);
-	filter_require_field(&program, SKF_AD_OFF + SKF_AD_PROTOCOL, ipv4 ? ETH_P_IP : ETH_P_IPV6,
-			     true);
+	filter_add_comparison(&program, SKF_AD_OFF + SKF_AD_PKTTYPE, PACKET_OUTGOING, false);
+	filter_add_comparison(&program, SKF_AD_OFF + SKF_AD_PROTOCOL, ipv4 ? ETH_P_IP : ETH_P_IPV6,
+			      true);
 	for (i = 0; i < len; i += sizeof(word)) {
 		memcpy(&word, (const char *)address + i, sizeof(word));
-		filter_require_field(&program, source + i, ntohl(word), true);
+		filter_add_comparison(&program, source + i, ntohl(word), true);
 	}
 	program.code[program.len++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 1);
 	filter = (struct sock_fprog){ .len = program.len, .filter = program.code };
@@ -65,7 +65,7 @@ int packet_open_sniffer_socket(int family, const void *address)
 		.sll_family = AF_PACKET,
 		.sll_protocol = htons(ETH_P_ALL),
 	};
-	/* With protocol 0, no packet is received before bind(), so none bypasses the filter. */
+	/* Protocol 0 receives nothing until bind(), so the filter can be attached first. */
 	int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0), error;
 
 	if (fd < 0 || (!attach_filter(fd, family, address) &&

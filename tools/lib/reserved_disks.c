@@ -25,7 +25,7 @@
 struct walk {
 	const char *cluster;
 	char dir[64 + VCS_NAME_MAX];	/* the sysfs directory that lists the cluster disks */
-	bool has_disks;			/* @dir is not empty */
+	bool has_disks;			/* this node lists at least one cluster disk */
 	char *reason;
 };
 
@@ -42,7 +42,7 @@ static bool disk_is_reserved(const char *name)
 	return len > 0 && reply[REPLY_TYPE_OFFSET] == SCSI_PR_WRITE_EXCLUSIVE_ALL;
 }
 
-static bool disk_name_is_in_disk_list(const struct walk *walk, const char *name)
+static bool disk_list_contains_wwid(const struct walk *walk, const char *name)
 {
 	char listed[2 * WWID_SIZE];
 	unsigned int i;
@@ -69,7 +69,7 @@ static bool disk_is_in_disk_list_or_exempt(const struct walk *walk, const char *
 		return false;
 	}
 	snprintf(name, sizeof(name), "%s%s", is_nvme ? "nvme-" : "", wwid);
-	if (disk_name_is_in_disk_list(walk, name))
+	if (disk_list_contains_wwid(walk, name))
 		return true;
 	if (walk->has_disks)
 		snprintf(walk->reason, DISK_REASON_MAX,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The SCSI commands that reservations need, sent with SG_IO. */
+/* Sends the SCSI commands for persistent reservations through the SG_IO ioctl. */
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -108,13 +108,13 @@ static _Noreturn void kill_command_and_exit(pid_t command, const struct subreape
 	_exit(0);
 }
 
-static _Noreturn void exit_with_same_status(const siginfo_t *info)
+static _Noreturn void exit_with_command_status(const siginfo_t *info)
 {
 	sigset_t set;
 
 	if (info->si_code == CLD_EXITED)
 		_exit(info->si_status);
-	/* Disable core dumps, because this process has a copy of its parent's passwords. */
+	/* Disable core dumps: this process's memory may hold passwords inherited at fork(). */
 	prctl(PR_SET_DUMPABLE, 0);
 	signal(info->si_status, SIG_DFL);
 	raise(info->si_status);
@@ -154,7 +154,7 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 		subreaper_kill_all();
 		subreaper->ended(subreaper->arg);
 	}
-	exit_with_same_status(&info);
+	exit_with_command_status(&info);
 }
 
 /*

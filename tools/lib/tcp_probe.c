@@ -27,9 +27,9 @@
 #define LOSS_PROBES	64	/* number of probes; one bit each in prober.replies */
 #define LOSS_PORT	(1024 - LOSS_PROBES)
 #define LOSS_WAIT_MS	5	/* timeout for the replies to one probe */
-#define LOSS_SILENT	16	/* stop waiting for a node that answers none of this many probes */
+#define LOSS_SILENT	16	/* probes after which a node that never replied is not awaited */
 
-/* Each probe size has its own source port, so a reply shows which size got through. */
+/* Small and full-size probes use different source ports, so a reply shows which got through. */
 enum { SMALL, FULL, SIZES };
 
 struct prober {
@@ -239,7 +239,7 @@ static int bind_source_port(struct prober *prober, int size)
 	return 0;
 }
 
-/* Accepts only packets for the @count local ports from @first, or the @count from @second. */
+/* Filters the socket to two ranges of @count local ports, which start at @first and @second. */
 static int attach_port_filter(const struct prober *prober, uint16_t first, uint16_t second,
 			      uint16_t count)
 {
@@ -262,7 +262,7 @@ static int attach_port_filter(const struct prober *prober, uint16_t first, uint1
 }
 
 /* Disables fragmentation, and enables checksumming for IPv6. */
-static int set_packet_options(const struct prober *prober)
+static int set_raw_socket_options(const struct prober *prober)
 {
 	int pmtu_mode = IP_PMTUDISC_DO, at = offsetof(struct tcphdr, th_sum);
 	int fd = prober->raw_fd;
@@ -285,7 +285,7 @@ static int open_raw_socket(struct prober *prober)
 	*sockaddr_port_ptr(&addr) = 0;
 	if (prober->raw_fd < 0 || bind(prober->raw_fd, (struct sockaddr *)&addr, sizeof(addr)))
 		return -errno;
-	return set_packet_options(prober);
+	return set_raw_socket_options(prober);
 }
 
 static int prober_open(struct prober *prober)

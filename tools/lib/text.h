@@ -8,7 +8,7 @@
 
 /* Replaces control characters and invalid UTF-8 bytes with '?'. */
 void text_sanitize(char *text);
-/* Returns false unless all of @text is a decimal number from @min to @max. */
+/* Parses @text as a decimal number from @min to @max. Returns false if @text is anything else. */
 bool text_parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *number);
 /* Turns each node reference in @text, such as "{node 2}", into "node 2"; see vcs_log(). */
 void text_unwrap_node_references(char *text);

@@ -124,7 +124,7 @@ static void bridge_run_callback(struct vcs_bridge *bridge, struct vcsi_request *
 	}
 }
 
-/* Keep the eventfd readable exactly while requests are queued. */
+/* Make the eventfd readable if requests are queued, and reset it if the queue is empty. */
 static void bridge_update_event_fd(struct vcs_bridge *bridge)
 {
 	bool pending = bridge->nr_queued || bridge->overflow;

@@ -19,7 +19,7 @@ struct vcs_client {
 	struct vcsi_socket events;
 	bool subscribed;
 	bool dispatching;
-	struct nlattr *nest, *outer_nest;	/* the open nested attributes, or NULL */
+	struct nlattr *nest, *outer_nest;	/* nested attributes being built, or NULL */
 };
 
 struct message_handler {
@@ -199,12 +199,12 @@ int vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *arg)
 
 int vcs_client_dump(struct vcs_client *client, vcs_message_fn fn, void *arg)
 {
-	vcsi_set_dump(&client->calls);
+	vcsi_set_dump_flag(&client->calls);
 	return vcs_client_call(client, fn, arg);
 }
 
 /* Make the event socket's error visible through vcs_client_error(). */
-static int client_copy_event_error(struct vcs_client *client, int ret)
+static int client_copy_event_socket_error(struct vcs_client *client, int ret)
 {
 	client->calls.error = client->events.error;
 	return ret;
@@ -219,17 +219,17 @@ int vcs_client_subscribe(struct vcs_client *client, const char *group)
 	if (!client->subscribed) {
 		ret = vcsi_open(&client->events, &vcsi_core_names);
 		if (ret) {
-			client_copy_event_error(client, ret);
+			client_copy_event_socket_error(client, ret);
 			vcsi_close(&client->events);
 			return ret;
 		}
 		vcsi_grow_rcvbuf(&client->events, false);
 		client->subscribed = true;
 	}
-	/* Copy the family ID, because a lookup on the event socket would drop unread events. */
+	/* Reuse the request socket's family ID: a lookup here could drop unread events. */
 	client->events.family = client->calls.family;
-	return client_copy_event_error(client, vcsi_join_group(&client->events, group,
-							       client->calls.group_id));
+	return client_copy_event_socket_error(client, vcsi_join_group(&client->events, group,
+								      client->calls.group_id));
 }
 
 int vcs_client_fd(const struct vcs_client *client)
@@ -257,7 +257,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
 	s->notify_fn = NULL;
 	client->dispatching = false;
 	if (ret != -EAGAIN)
-		return client_copy_event_error(client, ret);
+		return client_copy_event_socket_error(client, ret);
 	client->calls.error.err = 0;
 	if (s->overrun)
 		return vcsi_fail(&client->calls, ENOBUFS,
@@ -305,8 +305,8 @@ int vcs_client_fence_accept_timeout(struct vcs_client *client, const char *clust
 	return ret == -ENOBUFS && accepted->cookie ? 0 : ret;
 }
 
-static void fence_done_msg_begin(struct vcs_client *client,
-				 const struct vcs_fence_request *accepted)
+static void client_begin_fence_done_msg(struct vcs_client *client,
+					const struct vcs_fence_request *accepted)
 {
 	vcs_client_begin(client, VCS_CMD_FENCE_DONE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, accepted->cluster);
@@ -320,7 +320,7 @@ int vcs_client_fence_attempt_failed(struct vcs_client *client,
 {
 	char truncated[VCS_TEXT_MAX + 1];
 
-	fence_done_msg_begin(client, accepted);
+	client_begin_fence_done_msg(client, accepted);
 	snprintf(truncated, sizeof(truncated), "%s", text);
 	vcs_client_put_string(client, VCS_A_TEXT, truncated);
 	return vcs_client_call(client, NULL, NULL);
@@ -332,7 +332,7 @@ int vcs_client_fence_done(struct vcs_client *client,
 {
 	char truncated[VCS_TEXT_MAX + 1];
 
-	fence_done_msg_begin(client, accepted);
+	client_begin_fence_done_msg(client, accepted);
 	vcs_client_put_u32(client, VCS_A_RESULT, result);
 	if (text) {
 		snprintf(truncated, sizeof(truncated), "%s", text);

@@ -24,7 +24,7 @@ struct cluster_status {
 
 struct member_dump {
 	struct vcs_view *view;
-	size_t nr_received;	/* may exceed the size of @view */
+	size_t nr_received;	/* members received; may exceed the capacity of @view */
 };
 
 static int call_and_translate_errno(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
@@ -116,7 +116,7 @@ static int view_fetch_members(struct vcs_listener *listener, struct vcs_view *vi
 	struct cluster_status status = { 0 };
 	int ret;
 
-	vcsi_set_dump(s);
+	vcsi_set_dump_flag(s);
 	ret = call_and_translate_errno(s, view_parse_member, &dump);
 	if (ret)
 		return ret;

@@ -42,7 +42,7 @@ struct vcs_listener {
 	struct vcs_group_member left[DEPARTED_MAX];
 	struct vcs_group_member failed[DEPARTED_MAX];
 
-	/* The last callback fetched from the kernel, and its arguments other than @change. */
+	/* The last callback fetched. @change and the fields below are its arguments. */
 	enum vcs_listener_cb callback;
 	bool quorate;
 	int ended_error;
@@ -150,7 +150,7 @@ static void listener_parse_callback(const struct nlmsghdr *nlh, void *arg)
 }
 
 /* Make the error of the notify socket visible through vcs_listener_error(). */
-static int listener_copy_notify_error(struct vcs_listener *listener, int ret)
+static int listener_copy_notify_socket_error(struct vcs_listener *listener, int ret)
 {
 	listener->calls.error = listener->notify.error;
 	return ret;
@@ -173,11 +173,12 @@ static int listener_open_sockets(struct vcs_listener *listener)
 		return ret;
 	ret = vcsi_open(&listener->notify, &vcsi_core_names);
 	listener->notify.family = listener->calls.family;
-	return listener_copy_notify_error(listener, ret);
+	return listener_copy_notify_socket_error(listener, ret);
 }
 
-static int listener_send_listen(struct vcs_listener *listener, const char *cluster,
-				const char *name, const struct vcs_listener_options *user_options)
+static int listener_send_register_request(struct vcs_listener *listener, const char *cluster,
+					  const char *name,
+					  const struct vcs_listener_options *user_options)
 {
 	struct vcs_listener_options options = { .level = VCS_LEVEL_USER };
 	struct vcsi_socket *s = &listener->notify;
@@ -201,7 +202,7 @@ static int listener_send_listen(struct vcs_listener *listener, const char *clust
 	if (listener->ops.cluster_changed)
 		vcsi_put(s, VCS_A_NOTIFY_CHANGES, NULL, 0);
 	ret = vcsi_call(s, listener_parse_listen_reply, listener);
-	listener_copy_notify_error(listener, ret);
+	listener_copy_notify_socket_error(listener, ret);
 	return ret == -EBUSY ? listener_replace_errno(listener, EEXIST) : ret;
 }
 
@@ -222,7 +223,7 @@ int vcs_register_listener(struct vcs_listener **listener, const char *cluster, c
 		ret = vcsi_fail(&new->calls, EINVAL,
 				"the stop, start and ended callbacks are required");
 	if (!ret)
-		ret = listener_send_listen(new, cluster, name, options);
+		ret = listener_send_register_request(new, cluster, name, options);
 	if (ret) {
 		if (e)
 			*e = new->calls.error;
@@ -360,7 +361,7 @@ int vcs_unregister_listener(struct vcs_listener *listener)
 	return ret;
 }
 
-static const char *listener_end_reason(const struct vcs_listener *listener, int error)
+static const char *listener_end_reason_text(const struct vcs_listener *listener, int error)
 {
 	if (!error)
 		return "the listener has withdrawn";
@@ -404,7 +405,8 @@ static void listener_run_callback(struct vcs_listener *listener)
 			ops->cluster_changed(listener, listener->quorate, arg);
 		break;
 	case VCS_LISTENER_CB_ENDED:
-		vcsi_fail(&listener->calls, -error, "%s", listener_end_reason(listener, error));
+		vcsi_fail(&listener->calls, -error, "%s",
+			  listener_end_reason_text(listener, error));
 		ops->ended(listener, error, arg);
 		break;
 	}
@@ -451,13 +453,13 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 		ret = vcsi_receive(&listener->notify);
 	while (!ret);
 	if (ret != -EAGAIN)
-		return listener_copy_notify_error(listener, ret);
+		return listener_copy_notify_socket_error(listener, ret);
 	listener->dispatching = true;
 	do {
 		/*
-		 * Resend a failed completion before fetching the next callback. The kernel stops
-		 * repeating its notification once the callback has been fetched. If the resend came
-		 * after the fetch and failed again, nothing would trigger another retry.
+		 * Retry a failed vcs_listener_stopped() or vcs_listener_done() before fetching the
+		 * next callback. The kernel repeats its notification only until that callback is
+		 * fetched, so a retry that failed after the fetch would never be repeated.
 		 */
 		ret = listener_retry_completion(listener);
 		if (!ret)

@@ -138,7 +138,7 @@ void vcsi_begin(struct vcsi_socket *s, int cmd)
 	socket_begin_msg(s, s->family, cmd, VCS_GENL_VERSION);
 }
 
-void vcsi_set_dump(struct vcsi_socket *s)
+void vcsi_set_dump_flag(struct vcsi_socket *s)
 {
 	nlmsg_hdr(s->tx)->nlmsg_flags |= NLM_F_DUMP;
 }
@@ -217,8 +217,8 @@ static bool attr_is_within(const struct nlattr *inner, const struct nlattr *attr
 	return at >= start && at < start + NLA_HDRLEN + nla_len(attr);
 }
 
-static void error_append_nested_name(struct vcsi_socket *s, const struct nlattr *bad,
-				     const struct nlattr *attr)
+static void error_append_nested_attr_name(struct vcsi_socket *s, const struct nlattr *bad,
+					  const struct nlattr *attr)
 {
 	size_t len = strlen(s->error.attr);
 	struct nlattr *inner;
@@ -242,7 +242,7 @@ static struct nlmsghdr *socket_find_sent_msg(struct vcsi_socket *s, uint32_t seq
 	return nlmsg_hdr(s->tx);
 }
 
-/* Record the name of the (possibly nested) attribute at @offset in the rejected message. */
+/* Store in @s->error the name of the rejected attribute, which is at @offset in the request. */
 static void error_set_attr_name(struct vcsi_socket *s, uint32_t seq, uint32_t offset)
 {
 	struct nlmsghdr *nlh = socket_find_sent_msg(s, seq);
@@ -256,7 +256,7 @@ static void error_set_attr_name(struct vcsi_socket *s, uint32_t seq, uint32_t of
 		snprintf(s->error.attr, sizeof(s->error.attr), "%s",
 			 attr_lookup_name(s->names->attr, attr));
 		if (bad != attr && s->names->nested)
-			error_append_nested_name(s, bad, attr);
+			error_append_nested_attr_name(s, bad, attr);
 	}
 }
 
@@ -305,10 +305,9 @@ static void extack_parse(const struct nlmsghdr *nlh, size_t skip, struct nlattr 
 }
 
 /*
- * Handle the final status of a message. Extended ACK attributes start at offset @skip.
- *
- * In a batch, the kernel acknowledges the last message and every message that fails. The first
- * error becomes the result of the call, except that -EALREADY is replaced by any later error,
+ * Record the kernel's result for one request. The extended ACK attributes of @nlh start at offset
+ * @skip. In a batch, the kernel acknowledges the last message and every message that fails. The
+ * first error becomes the result of the call, except that -EALREADY is replaced by any later error,
  * because the kernel continues the batch after -EALREADY.
  */
 static void call_set_result(struct call_state *call, const struct nlmsghdr *nlh, int error,
@@ -496,7 +495,7 @@ void vcsi_wipe_tx(struct vcsi_socket *s)
 	explicit_bzero(nlmsg_data(nlh), nlmsg_datalen(nlh));
 }
 
-static void family_parse_groups(struct vcsi_socket *s, struct nlattr *groups)
+static void family_parse_mcast_group_id(struct vcsi_socket *s, struct nlattr *groups)
 {
 	struct nlattr *a[CTRL_ATTR_MCAST_GRP_MAX + 1];
 	struct nlattr *group;
@@ -526,7 +525,7 @@ static void family_parse_reply(const struct nlmsghdr *nlh, void *arg)
 	if (!id || nla_len(id) != sizeof(uint16_t) || !name || nla_strcmp(name, s->names->family))
 		return;
 	s->family = nla_get_u16(id);
-	family_parse_groups(s, attrs[CTRL_ATTR_MCAST_GROUPS]);
+	family_parse_mcast_group_id(s, attrs[CTRL_ATTR_MCAST_GROUPS]);
 }
 
 static int socket_query_family_id(struct vcsi_socket *s, bool load)
@@ -537,7 +536,7 @@ static int socket_query_family_id(struct vcsi_socket *s, bool load)
 	if (load)
 		vcsi_put_string(s, CTRL_ATTR_FAMILY_NAME, s->names->family);
 	else
-		vcsi_set_dump(s);
+		vcsi_set_dump_flag(s);
 	return socket_send_and_receive(s, family_parse_reply, s);
 }
 

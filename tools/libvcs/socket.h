@@ -56,7 +56,9 @@ int vcsi_open(struct vcsi_socket *s, const struct vcsi_names *names);
 void vcsi_close(struct vcsi_socket *s);
 /* Enlarge the receive buffer. With @force, try to exceed net.core.rmem_max. */
 void vcsi_grow_rcvbuf(struct vcsi_socket *s, bool force);
-/* Resolve a multicast group into @s->group_id. Fails if the family ID has changed. */
+/*
+ * Store the ID of the multicast group @group in @s->group_id. Fails if the family ID has changed.
+ */
 int vcsi_resolve_group(struct vcsi_socket *s, const char *group);
 int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id);
 /*
@@ -85,7 +87,7 @@ void vcsi_put_string(struct vcsi_socket *s, int type, const char *value);
 struct nlattr *vcsi_nest_start(struct vcsi_socket *s, int type);
 void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest);
 /* Turn the current message into a dump request. */
-void vcsi_set_dump(struct vcsi_socket *s);
+void vcsi_set_dump_flag(struct vcsi_socket *s);
 /*
  * Queue the current message for the next vcsi_call(). The kernel acknowledges a queued message only
  * if it fails.
@@ -95,7 +97,9 @@ void vcsi_batch_add(struct vcsi_socket *s);
 int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg);
 /* Zero the payload of the current message. */
 void vcsi_wipe_tx(struct vcsi_socket *s);
-/* Read one datagram, or return -EAGAIN. Its notifications are passed to @s->notify_fn. */
+/*
+ * Read one datagram and pass any notifications to @s->notify_fn. Returns -EAGAIN if none is queued.
+ */
 int vcsi_receive(struct vcsi_socket *s);
 
 /* Parse the attributes of a message. Returns -EPROTO if it is malformed. */

@@ -33,7 +33,7 @@ static void watch_parse_notification(const struct nlmsghdr *nlh, void *arg)
 		watch->unregistered = true;
 }
 
-/* Update @watch->family. A missing family is not an error. */
+/* Look up the netlink family ID, and store it in @watch->family; 0 if the module is not loaded. */
 static int watch_resolve_family(struct vcs_watch *watch)
 {
 	int ret;

@@ -22,7 +22,7 @@ static bool sync_dir(const char *dir, const char *name)
 static int replace_file(const struct nodelist_file *file)
 {
 	mkdir(file->dir, 0755);
-	if (!file_write_new(file->tmp_path, 0600, file->data, file->len) ||
+	if (!file_write_synced(file->tmp_path, 0600, file->data, file->len) ||
 	    rename(file->tmp_path, file->path))
 		return -errno;
 	/* The directory itself may be new, so sync its parent too. */

@@ -206,7 +206,7 @@ static int update_all_disks(void)
 	if (recheck)
 		recheck_ms = now_ms() + RECHECK_MS;
 	for_each_disk(&disk) {
-		paths = path_list_select_wwid(&all, disk.wwid);
+		paths = path_list_filter_by_wwid(&all, disk.wwid);
 		if (!disk_is_unfenced(&disk)) {
 			if (try_to_unfence(&disk, &paths) != UNFENCE_FAILED)
 				wait_ms = JOINING_MS;

@@ -45,7 +45,7 @@ void watchdog_stop(int fd)
 void watchdog_mark_too_slow(void)
 {
 	mkdir(STATE_DIR, 0755);
-	if (!file_write_new(WATCHDOG_TOO_SLOW_FILE, 0644, "", 0) || !file_sync(STATE_DIR))
+	if (!file_write_synced(WATCHDOG_TOO_SLOW_FILE, 0644, "", 0) || !file_sync(STATE_DIR))
 		log_text(LOG_ERR, "cannot create " WATCHDOG_TOO_SLOW_FILE ": %m");
 }
 

@@ -144,7 +144,7 @@ static void heartbeat_and_marker_work_with_4k_sectors(void **state)
 	memcpy(expected, image, sizeof(image));
 	write_one_heartbeat_and_unmount();
 	memcpy(&after, image + HEARTBEATS, sizeof(after));
-	assert_int_equal(heartbeat_slot_writer(&before, &after, 0), 1);
+	assert_int_equal(heartbeat_slot_changed_by(&before, &after, 0), 1);
 	memcpy(expected + HEARTBEATS, &after, sizeof(struct heartbeat_slot));
 	assert_memory_equal(image, expected, sizeof(image));
 

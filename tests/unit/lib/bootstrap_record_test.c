@@ -81,8 +81,8 @@ static void damaged_record_is_an_error(void **state)
 
 	mkdir("state", 0755);
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
-		assert_true(file_write_new("state/alpha.bootstrapped", 0644, texts[i],
-					   strlen(texts[i])));
+		assert_true(file_write_synced("state/alpha.bootstrapped", 0644, texts[i],
+					      strlen(texts[i])));
 		assert_int_equal(find_omitted_node("1@192.0.2.1"), -1);
 		assert_false(bootstrap_record_predates_boot("alpha", parse_nodes("1@192.0.2.1")));
 	}

@@ -16,7 +16,7 @@ static int clear_blocks(void **state)
 static bool heartbeat_is_seen(uint32_t nodeid)
 {
 	for (size_t i = 0; i < HEARTBEAT_SLOTS; i++)
-		if (heartbeat_slot_writer(&before, &after, i) == nodeid)
+		if (heartbeat_slot_changed_by(&before, &after, i) == nodeid)
 			return true;
 	return false;
 }

@@ -20,7 +20,7 @@
 static void write_file(const char *path, const char *text)
 {
 	if (text)
-		assert_true(file_write_new(path, 0600, text, strlen(text)));
+		assert_true(file_write_synced(path, 0600, text, strlen(text)));
 }
 
 /* Returns the digests of a cluster file, key file and fence.conf. NULL means a missing file. */

@@ -156,7 +156,7 @@ bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 	return value;
 }
 
-bool __wrap_file_write_new(const char *path, mode_t mode, const void *data, size_t len)
+bool __wrap_file_write_synced(const char *path, mode_t mode, const void *data, size_t len)
 {
 	assert_string_equal(path, WATCHDOG_TOO_SLOW_FILE);
 	host.distrusted = true;

@@ -243,7 +243,7 @@ static json_t *paths_to_json(const char *wwid)
 	const struct path *path;
 
 	path_list_read(&all);
-	paths = path_list_select_wwid(&all, wwid);
+	paths = path_list_filter_by_wwid(&all, wwid);
 	for_each_path(path, &paths)
 		json_array_append_new(names, json_string(path->name));
 	free(all.paths);

@@ -114,7 +114,7 @@ bool disk_is_in_use(const char *wwid)
 	if ((find_multipath_map_by_wwid(wwid, map) && device_is_held_exclusively(map)) ||
 	    !path_list_read(&all))
 		return true;
-	paths = path_list_select_wwid(&all, wwid);
+	paths = path_list_filter_by_wwid(&all, wwid);
 	for_each_path(path, &paths)
 		in_use |= path_find_multipath_map(path, map) ? device_is_held_exclusively(map) :
 							       path_is_in_use(path);

@@ -272,7 +272,7 @@ static uint32_t find_heartbeat_outside_partition(struct disk *disk,
 
 	disk->read(disk, HEARTBEAT_OFFSET, &after, sizeof(after));
 	for (size_t i = 0; i < HEARTBEAT_SLOTS; i++) {
-		nodeid = heartbeat_slot_writer(before, &after, i);
+		nodeid = heartbeat_slot_changed_by(before, &after, i);
 		if (nodeid && !(snapshot && (node_is_local(snapshot, nodeid) ||
 					     snapshot_node_is_live_peer(snapshot, nodeid))))
 			return nodeid;
