@@ -79,9 +79,9 @@ static void ctx_update_disks_locked(struct reserve_ctx *ctx)
 
 	ctx->disks_are_agreed = ctx->unfence->disks_are_agreed;
 	/*
-	 * The lease was started by a probe of some disk, and the new list might omit that disk. So
-	 * treat the lease as not yet started. Doing so is safe only before unfencing completes,
-	 * while the node cannot have joined any group.
+	 * Restart the lease, because the new disk list might omit the disk whose probe started the
+	 * lease. A restart is safe only before unfencing completes, while the node cannot have
+	 * joined any group.
 	 */
 	if (!ctx->unfenced)
 		ctx->disk_renewed_ms = 0;
@@ -126,8 +126,8 @@ static u32 fold_hash(const void *data, size_t len)
 }
 
 /*
- * Build the local reservation key. VCS_RESERVE_KEY_LEASE is added later, if vcs-watchdogd reports a
- * working watchdog.
+ * Build the local reservation key. The flag VCS_RESERVE_KEY_LEASE is set in the key later, if
+ * vcs-watchdogd reports a working watchdog.
  */
 static u64 make_reservation_key(const struct vcs_unfence *unfence)
 {

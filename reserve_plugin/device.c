@@ -36,8 +36,8 @@ static bool text_is_printable_ascii(const char *text)
 }
 
 /*
- * Return the disk with the lowest ID that is at least @id, or NULL. Disks are hidden from user
- * space until the lease flag of the local reservation key has been decided.
+ * Return the disk with the lowest ID that is at least @id, or NULL. Skip disks whose reservation
+ * key is not final yet, so that user space never registers a key that might still change.
  */
 static struct reserve_disk *disk_find_id_or_next_locked(u64 id)
 {
@@ -220,7 +220,10 @@ static long reserve_dev_ioctl(struct file *file, unsigned int command, unsigned 
 	return ret;
 }
 
-/* file->private_data holds the value that reserve_changes had when this file was last polled. */
+/*
+ * Report EPOLLPRI if the counter reserve_changes has advanced since this file was last polled.
+ * file->private_data holds the counter's value at that poll.
+ */
 static __poll_t reserve_dev_poll(struct file *file, poll_table *table)
 {
 	bool changed;

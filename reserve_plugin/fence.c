@@ -22,8 +22,8 @@
  */
 #define FENCE_DELAY_MAX_MS	300
 /*
- * Interval for retrying failed commands, and the longest sleep of reserve_fence_work. Long waits
- * are split into short sleeps, because the timer wheel can fire up to 12.5% late.
+ * Interval for retrying failed disk commands, and the longest delay between two runs of
+ * reserve_fence_work. A single long timer could fire up to 12.5% late.
  */
 #define POLL_MAX_MS		100
 
@@ -87,8 +87,8 @@ int reserve_try_preempt_relock(struct reserve_worker *worker)
 			err = reserve_command_relock(path, preempt, ctx->key, key);
 			reserve_preempt_cmd_done(&fence->preempt, disk, !err);
 			/*
-			 * The disk does not support the command, so a retry cannot succeed. Fail
-			 * now, so that the core tries the next fence method.
+			 * If the disk does not support PREEMPT AND ABORT, a retry cannot succeed.
+			 * Fail the request now, so that the core tries the next fence method.
 			 */
 			if (err == -EOPNOTSUPP && fence_matches_request_id(fence, request))
 				fence_complete(fence, VCS_FENCE_FAILED,
@@ -142,7 +142,10 @@ static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64
 	}
 }
 
-/* Advance a fence request. Returns when to poll again, or 0 if the request has ended. */
+/*
+ * Check the progress of a fence request, and complete the request if it has succeeded or failed.
+ * Returns the time of the next check in ms, or 0 if the request is complete.
+ */
 static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fence, u64 now)
 {
 	struct reserve_disk *disk;

@@ -14,8 +14,8 @@ void reserve_fence_cancel(struct vcs_fence_request *request);
 bool reserve_fence_is_ready(struct vcs_cluster *cluster);
 
 /*
- * Send the next commands of a pending fence request on the worker's path. Call only if that path is
- * usable. Returns 0, -ENODATA if there is nothing to send, or another errno.
+ * Send READ KEYS and, if needed, PREEMPT AND ABORT for a pending fence request. The worker's path
+ * must be usable. Returns 0, -ENODATA if there is nothing to send, or another errno.
  */
 int reserve_try_preempt_relock(struct reserve_worker *worker);
 

@@ -34,7 +34,7 @@ static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 			reserve_disk_probe_locked(disk);
 }
 
-static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
+static void lease_renew_via_majority_locked(struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *silent = reserve_find_unresponsive_disk_locked(ctx,
 										  PROBE_TIMEOUT_MS);
@@ -43,7 +43,7 @@ static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
 }
 
-/* Return the time since the lease was last renewed, or 0 if no other node relies on the lease. */
+/* Return the time since the last lease renewal, or 0 if this node has no lease (yet). */
 static u64 lease_age_ms(const struct reserve_ctx *ctx)
 {
 	if (!(ctx->key & VCS_RESERVE_KEY_LEASE) || !ctx->disk_renewed_ms)
@@ -69,7 +69,7 @@ enum vcs_reserve_lease reserve_lease_state_locked(void)
 	return needed ? VCS_RESERVE_LEASE_FRESH : VCS_RESERVE_LEASE_NONE;
 }
 
-static void ctx_prune_and_retry_paths_locked(struct reserve_ctx *ctx)
+static void ctx_remove_or_retry_paths_locked(struct reserve_ctx *ctx)
 {
 	struct reserve_path *path, *next;
 	struct reserve_disk *disk;
@@ -97,12 +97,12 @@ static void lease_tick(struct work_struct *work)
 	mutex_lock(&reserve_lock);
 	list_for_each_entry(ctx, &reserve_contexts, node) {
 		if (ctx->unfence && ctx->disk_renewed_ms)
-			lease_renew_by_quorum_locked(ctx);
+			lease_renew_via_majority_locked(ctx);
 		if (lease_age_ms(ctx) >= RESERVE_LEASE_MS)
 			reserve_reboot(ctx,
 				       "lease expired: no disk responds and no majority is reachable",
 				       "");
-		ctx_prune_and_retry_paths_locked(ctx);
+		ctx_remove_or_retry_paths_locked(ctx);
 		lease_probe_disks_locked(ctx);
 		reserve_update_unfence_state_locked(ctx);
 	}

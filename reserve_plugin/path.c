@@ -130,9 +130,8 @@ int reserve_read_keys_reboot_if_fenced_relock(struct reserve_worker *worker)
 	}
 	/*
 	 * No usable path shows the local key, so another node has preempted the key. Reboot only if
-	 * this disk is used for fencing. On any other disk, a missing key does not prove that this
-	 * node was fenced, because the node that removed the key might have gone on to lose the
-	 * fence race.
+	 * this disk is used for fencing. A key that is missing from any other disk does not prove
+	 * that this node was fenced: the preempting node might have lost the fence race afterwards.
 	 */
 	if (reserve_disk_is_used_for_fencing(disk))
 		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",

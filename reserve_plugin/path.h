@@ -18,11 +18,11 @@
 	__ret;					\
 })
 
-/* Send the command @op of struct reserve_transport on @path. */
+/* Call the transport operation @op on @path's block device, with reserve_lock dropped. */
 #define reserve_command_relock(path, op, ...) \
 	reserve_call_unlocked((path)->transport->op((path)->handle.bdev, ##__VA_ARGS__))
 
-/* A counter of the state changes that user space must react to, and the wait queue for poll(). */
+/* Each state change that user space must handle increments the counter and wakes up poll(). */
 extern unsigned long reserve_changes;
 extern wait_queue_head_t reserve_change_wait;
 
@@ -30,7 +30,7 @@ void reserve_notify_userspace_locked(void);
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk);
 /* Return the generation of the current view, or 0 if this node is no longer a member. */
 u64 reserve_view_generation_locked(const struct reserve_ctx *ctx);
-/* Return the disk with the oldest probe that has been pending for at least @ms, or NULL. */
+/* Return the disk that has been unresponsive longest, or NULL if none has been for @ms. */
 const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
 								 u64 ms);
 

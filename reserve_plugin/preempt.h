@@ -29,7 +29,7 @@
 #define RESERVE_KEY_MULTIPLE	U64_MAX	/* the victim has registered several different keys */
 
 enum reserve_preempt_state {
-	RESERVE_PREEMPT_SKIP,	/* this disk is not part of the fence */
+	RESERVE_PREEMPT_SKIP,	/* this disk is not used for fencing */
 	RESERVE_PREEMPT_UNREAD,
 	RESERVE_PREEMPT_NO_KEY,
 	RESERVE_PREEMPT_FOUND,
@@ -40,7 +40,7 @@ enum reserve_preempt_state {
 struct reserve_preempt {
 	u32 first;		/* index of the disk that is preempted first */
 	struct reserve_preempt_disk {
-		u64 key;	/* valid in FOUND and later states */
+		u64 key;	/* the victim's key; valid in states FOUND, BUSY and DONE */
 		enum reserve_preempt_state state;
 		u32 nr_preempts;	/* number of completed preempts, including failed ones */
 		bool aborted;	/* a PREEMPT AND ABORT of @key has succeeded */
@@ -54,11 +54,11 @@ struct reserve_preempt {
  */
 u64 reserve_find_node_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation);
 /*
- * Call for each disk at the start of a fence attempt. The disk's keys will be read again, but a
- * preempt that succeeded in an earlier attempt need not be repeated.
+ * Reset @disk's state for a new fence attempt, so that its keys are read again. A successful
+ * preempt from an earlier attempt is remembered. @covered is true if the disk is used for fencing.
  */
 void reserve_preempt_reset_disk(struct reserve_preempt *op, u32 disk, bool covered);
-/* Return the victim's key if it was found on every disk that is part of the fence, otherwise 0. */
+/* Return the victim's key if the same key was found on all disks used for fencing, else 0. */
 u64 reserve_preempt_get_victim_key(const struct reserve_preempt *op);
 /* Return true if READ KEYS should be sent to this disk now. */
 bool reserve_preempt_needs_read_keys(const struct reserve_preempt *op, u32 disk);

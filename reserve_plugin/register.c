@@ -68,10 +68,9 @@ int reserve_end_unfence_locked(struct reserve_path *path)
 }
 
 /*
- * Return true if @path was certainly registered before any fence of this node. That is the case if
- * the disk has no unverified REGISTER. It is also the case if one of two events followed the
- * discovery of the key on @path: a successful probe, or a lease renewal by the majority in an
- * unchanged view.
+ * Return true if @path is known to have been registered before any fence of this node. That is so
+ * if the disk has no unverified REGISTER. It is also so if, since the key was found on @path, a
+ * probe has succeeded or a majority has renewed the lease in an unchanged view.
  */
 static bool key_is_verified_locked(const struct reserve_path *path)
 {
@@ -122,15 +121,15 @@ static int register_path_relock(struct reserve_worker *worker)
 	if (generation != reserve_view_generation_locked(ctx))
 		return -EAGAIN;
 	/*
-	 * The next two checks keep a delayed REGISTER from undoing a fence. The checks are needed
-	 * only once this node is allowed to write to the disk.
+	 * Keep a delayed REGISTER from undoing a fence: once this node may write to the disk,
+	 * register only a path that has its own target port and is open exclusively.
 	 */
-	if (reserve_disk_may_be_written(path->disk) && reserve_target_port_is_shared_locked(path)) {
+	if (reserve_disk_writes_allowed(path->disk) && reserve_target_port_is_shared_locked(path)) {
 		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
 		return path_set_unusable(path,
 					 "it might share its registration with another path to the same target port; rejoin to use it");
 	}
-	if (reserve_disk_may_be_written(path->disk) && !path->claim.bdev)
+	if (reserve_disk_writes_allowed(path->disk) && !path->claim.bdev)
 		return path_set_unusable(path, "the key is not registered on this path yet");
 	was_sent = path->register_sent;
 	path_set_register_sent_locked(path, true);
@@ -192,7 +191,7 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 	return 0;
 }
 
-int reserve_try_register_relock(struct reserve_worker *worker)
+int reserve_try_register_key_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *path = worker->path;
 
@@ -210,7 +209,7 @@ static bool sdev_is_path_with_unverified_key(const struct reserve_path *path,
 					     const struct device *sdev)
 {
 	return disk_to_dev(path->handle.bdev->bd_disk)->parent == sdev &&
-	       path->register_sent && reserve_disk_may_be_written(path->disk);
+	       path->register_sent && reserve_disk_writes_allowed(path->disk);
 }
 
 /*

@@ -5,7 +5,7 @@
 
 #include "reserve.h"
 
-/* Notifies this module when a SCSI device is deleted, before the device can be rediscovered. */
+/* Hook for the deletion of a SCSI device; runs before the device can be rediscovered. */
 extern struct class_interface reserve_scsi_interface;
 
 /*
@@ -18,6 +18,6 @@ int reserve_end_unfence_locked(struct reserve_path *path);
  * Register and verify the local key on a path that is not usable yet. Returns 0 once the path is
  * usable, -ENODATA if there is nothing to do now, or another errno.
  */
-int reserve_try_register_relock(struct reserve_worker *worker);
+int reserve_try_register_key_relock(struct reserve_worker *worker);
 
 #endif

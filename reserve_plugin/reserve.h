@@ -42,11 +42,11 @@ struct reserve_path {
 	struct reserve_handle claim;	/* exclusive open; keeps multipath from using the path */
 	unsigned long active_workers;	/* bitmap of queued or running workers */
 	int target_port;
-	/* USABLE only if the registration predates any fence of this node (reserve.rst, R5) */
+	/* USABLE only if the key was registered before any fence of this node (reserve.rst, R5) */
 	enum vcs_reserve_path_state state;
 	const char *problem;		/* why multipath is not using the path, or NULL */
 	bool out_of_use;		/* multipath was not using the path at the last check */
-	/* a REGISTER was sent, may have taken effect, and is not verified yet */
+	/* a REGISTER sent on this path is not yet known to precede any fence of this node */
 	bool register_sent;
 	bool probe_needed;		/* a probe must be sent to renew the lease */
 	bool probe_failed;		/* the last probe got no answer */
@@ -59,7 +59,7 @@ struct reserve_path {
 struct reserve_disk {
 	struct reserve_ctx *ctx;
 	struct list_head paths;
-	u64 id;				/* for user space; unique, or 0 once the disk is removed */
+	u64 id;				/* unique ID used in ioctls; 0 once the disk is removed */
 	enum vcs_disk_state state;
 	char name[VCS_RESERVE_WWID_SIZE];
 	/* why vcs-pathd refuses to unfence the disk, or a warning from vcs-pathd */
@@ -68,12 +68,12 @@ struct reserve_disk {
 	bool unregister;		/* unregister the local key when a path is removed */
 	u32 nr_register_sent;		/* paths with register_sent set, including deleted paths */
 	/*
-	 * Generation of the view in which the unverified REGISTER, or a later successful probe, was
-	 * sent. A lease renewal by the majority verifies the REGISTER only in that view; see
-	 * register.c.
+	 * View generation at the time of the unverified REGISTER, or of the last successful probe
+	 * since then. A majority's lease renewal verifies the REGISTER only while the view still
+	 * has this generation; see register.c.
 	 */
 	u64 register_generation;
-	/* start of the oldest pending probe, or 0; cleared by a reply on a path ready for I/O */
+	/* when the oldest unanswered probe began; 0 once a path that can do I/O has replied */
 	u64 probe_pending_ms;
 	u64 confirmed_ns;		/* send time of the last successful probe */
 };
@@ -96,7 +96,7 @@ struct reserve_fence {
 
 struct reserve_ctx {
 	struct list_head node;		/* in reserve_contexts until teardown starts */
-	struct kref ref;		/* held by the list and by each path */
+	struct kref ref;		/* held by reserve_contexts and by each path */
 	struct vcs_unfence *unfence;	/* NULL once this node is no longer a member */
 	char cluster[VCS_NAME_MAX + 1];
 	u64 key;			/* local reservation key; constant once @key_is_final */
@@ -107,12 +107,12 @@ struct reserve_ctx {
 	bool unfenced;
 	/* time of the last lease renewal by a disk probe; 0 until the lease begins */
 	u64 disk_renewed_ms;
-	u32 probe_index;		/* the active disk that was probed last */
+	u32 probe_index;		/* index in @disks of the last round-robin probe */
 	u64 quorum_renewed_ms;		/* time of the last lease renewal by the majority */
 	struct reserve_fence fences[RESERVE_FENCES_MAX];
 	/* paths that are removed but not yet freed; they still refer to entries in @disks */
 	atomic_t nr_removed_paths;
-	bool disks_are_agreed;		/* see struct vcs_unfence */
+	bool disks_are_agreed;		/* all nodes have the same disk list */
 	struct reserve_disk disks[VCS_DISKS_MAX];	/* a disk's index never changes */
 };
 
@@ -151,15 +151,15 @@ static inline bool reserve_disk_is_active(const struct reserve_disk *disk)
 }
 
 /*
- * Return true if a fence must preempt its victim's key on @disk. Every node therefore has to be
- * registered on such a disk (reserve.rst, R3).
+ * Return true if fencing a node requires preempting its key on @disk. Every node must register its
+ * key on such a disk (reserve.rst, R3).
  */
 static inline bool reserve_disk_is_used_for_fencing(const struct reserve_disk *disk)
 {
 	return disk->id && vcs_disk_state_needs_fencing(disk->state);
 }
 
-static inline bool reserve_disk_may_be_written(const struct reserve_disk *disk)
+static inline bool reserve_disk_writes_allowed(const struct reserve_disk *disk)
 {
 	return disk->ctx->unfenced && reserve_disk_is_used_for_fencing(disk);
 }

@@ -41,7 +41,7 @@ static bool disk_prevents_unfence_locked(const struct reserve_disk *disk, char *
 			return scnprintf(text, size,
 					 "%s: path %s is in use without a key; see journalctl -u vcs-pathd",
 					 disk->name, path_name(path));
-		if (!reserve_disk_may_be_written(disk))
+		if (!reserve_disk_writes_allowed(disk))
 			return scnprintf(text, size, "%s: path %s does not respond", disk->name,
 					 path_name(path));
 	}
@@ -75,8 +75,8 @@ static bool ctx_unfence_is_pending_locked(const struct reserve_ctx *ctx, char *t
 }
 
 /* Describe the most serious problem of an unfenced node in @text, and return the unfence state. */
-static enum vcs_unfence_state ctx_format_worst_error_locked(const struct reserve_ctx *ctx,
-							    char *text, size_t size)
+static enum vcs_unfence_state ctx_format_worst_problem_locked(const struct reserve_ctx *ctx,
+							      char *text, size_t size)
 {
 	const struct reserve_disk *disk;
 	const struct reserve_path *path;
@@ -131,7 +131,7 @@ static void ctx_report_unfenced_locked(struct reserve_ctx *ctx)
 	}
 	len = scnprintf(text, sizeof(text), "key %#llx on %u disk%s through %u path%s", ctx->key,
 			nr_disks, nr_disks == 1 ? "" : "s", nr_paths, nr_paths == 1 ? "" : "s");
-	state = ctx_format_worst_error_locked(ctx, text + len, sizeof(text) - len);
+	state = ctx_format_worst_problem_locked(ctx, text + len, sizeof(text) - len);
 	vcs_unfence_report(ctx->unfence, state, text);
 }
 

@@ -17,8 +17,8 @@
 
 #define PR_TYPE		PR_WRITE_EXCLUSIVE_ALL_REGS
 /*
- * Number of keys to request in the first attempt to read the keys. The NVMe driver allocates 64
- * bytes per key plus a header, so no more keys fit into one page.
+ * Initial capacity of the key list for pr_read_keys(). The NVMe driver allocates a header plus 64
+ * bytes per key, so 63 keys fill one page.
  */
 #define USUAL_KEYS_MAX	63
 

@@ -170,8 +170,8 @@ static int scsi_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 	       scsi_send_pr_out(bdev, PREEMPT_AND_ABORT, WRITE_EXCLUSIVE_ALL, key, victim, 0);
 }
 
-/* Return the relative target port. Return -1 if the disk does not report a port. */
-static int scsi_path_target_port(struct block_device *bdev)
+/* Return the path's relative target port identifier, or -1 if the disk reports none. */
+static int scsi_path_get_target_port(struct block_device *bdev)
 {
 	int relative_port = -1;
 
@@ -181,7 +181,7 @@ static int scsi_path_target_port(struct block_device *bdev)
 
 static const struct reserve_transport scsi_transport = {
 	.nr_workers = 2,	/* a slow preempt must not delay the probes that renew the lease */
-	.target_port = scsi_path_target_port,
+	.target_port = scsi_path_get_target_port,
 	.read_keys = scsi_path_read_keys,
 	.register_key = scsi_path_register,
 	.test_identity = scsi_path_verify_wwid,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The lifetime of paths, and their workers.
+ * Creation and removal of disk paths, and the workers that send commands on each path.
  *
  * A worker sends commands on its path until it has nothing left to do. The worker registers the
  * local key (register.c), probes the disk to renew the lease, and preempts the keys of other nodes
@@ -43,8 +43,8 @@ static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 	struct reserve_ctx *ctx = disk->ctx;
 
 	/*
-	 * The lease is measured from the probe's send time. Do not start the lease with a slow
-	 * probe, because the lease would already be stale.
+	 * The lease runs from the time at which the probe was sent. Do not start the lease if the
+	 * probe's reply took so long that the lease would already be stale.
 	 */
 	if (!ctx->disk_renewed_ms && reserve_now_ms() - sent_ms > RESERVE_FRESH_MS)
 		return;
@@ -121,7 +121,7 @@ static bool worker_run_next_op_relock(struct reserve_worker *worker)
 	if (reserve_now_ms() < path->retry_at_ms)
 		return probes;
 	err = reserve_path_is_usable(path) ? reserve_try_preempt_relock(worker) :
-					     reserve_try_register_relock(worker);
+					     reserve_try_register_key_relock(worker);
 	if (!path->disk->ctx->unfenced)
 		reserve_update_unfence_state_locked(path->disk->ctx);
 	if (err == -ENODATA)

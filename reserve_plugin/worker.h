@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The lifetime of paths, and their workers. */
+/* Creation and removal of disk paths, and the workers that send commands on each path. */
 #ifndef RESERVE_WORKER_H
 #define RESERVE_WORKER_H
 

@@ -90,9 +90,8 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
-	 * Leave a pending timer alone if it expires by @next, because the tick work reschedules
-	 * itself. But rearm a timer whose deadline has passed, as after a system suspend, during
-	 * which jiffies stop.
+	 * If the tick work is already due by @next, do not rearm it; it will reschedule itself. Do
+	 * rearm overdue work, which can occur because jiffies stop during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
@@ -408,7 +407,7 @@ int ub_bridge_start(struct vcs_cluster *cluster, const char *options)
 }
 
 /* Send LEAVE to the daemon. For a clean leave, wait briefly for the daemon's reply. */
-static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how how)
+static void bridge_send_leave_request(struct ub_bridge *bridge, enum vcs_leave_how how)
 {
 	bool wait, acked;
 
@@ -433,7 +432,7 @@ static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how ho
 
 void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how)
 {
-	bridge_request_leave(bridge, how);
+	bridge_send_leave_request(bridge, how);
 	mutex_lock(&bridges_lock);
 	list_del(&bridge->node);
 	bridges_seq++;

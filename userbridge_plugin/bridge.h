@@ -72,7 +72,7 @@ struct ub_bridge *ub_bridge_get_by_name(struct net *net, const char *cluster);
 struct ub_bridge *ub_bridge_get_by_index(struct net *net, unsigned int skip,
 					 unsigned int *seq);
 void ub_bridge_put(struct ub_bridge *bridge);
-/* Disconnect any daemon in @net whose socket has been released. */
+/* Disconnect each daemon in @net that has closed its netlink socket. */
 void ub_bridges_disconnect_closed_sockets(struct net *net);
 /* Reschedule each bridge's tick work on system resume, because jiffies stop during suspend. */
 void ub_bridges_reschedule_ticks(void);

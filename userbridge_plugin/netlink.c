@@ -91,14 +91,14 @@ static int ub_require_attr(struct genl_info *info, enum vcs_ub_attr attr)
 			   "a required attribute is missing");
 }
 
-static int ub_report_state_error(struct genl_info *info, int err, const struct ub_error *error)
+static int ub_extack_state_error(struct genl_info *info, int err, const struct ub_error *error)
 {
 	return error->text ? ub_nl_error(info, error->attr, err,
 					 error->text) : err;
 }
 
 /* Set the extended ack for an error from the core. If @err is -ESTALE, the ack points at @attr. */
-static int ub_report_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
+static int ub_extack_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
 	case -ESTALE:
@@ -134,7 +134,7 @@ static struct ub_bridge *ub_find_bridge(struct genl_info *info)
 	return bridge;
 }
 
-/* The owner ID is the pointer @sk, which is unique while the bridge holds a reference to @sk. */
+/* Identify the owning daemon by its socket's address, which is unique while we hold @sk. */
 static u64 ub_owner_id(const struct sock *sk)
 {
 	return (unsigned long)sk;
@@ -356,7 +356,7 @@ static int bridge_set_owner_locked(struct ub_bridge *bridge, struct sk_buff *skb
 				 ub_attr_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
 				 &error);
 	if (err)
-		return ub_report_state_error(info, err, &error);
+		return ub_extack_state_error(info, err, &error);
 	sock_hold(sk);
 	bridge->sk = sk;
 	bridge->portid = info->snd_portid;
@@ -636,14 +636,14 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 				     ub_attr_u64(info, VCS_UB_A_GENERATION), &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_report_state_error(info, err, &error);
-	/* Set the quorum state first, or the core would resume with the stale quorum state. */
+		return ub_extack_state_error(info, err, &error);
+	/* Update the quorum state before resuming, so that the core does not use stale state. */
 	err = vcs_set_quorate(bridge->cluster, ub_attr_uuid(info),
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
 	if (err)
-		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_extack_core_error(info, VCS_UB_A_GENERATION, err);
 	/*
 	 * Mark the bridge as resumed before notifying the core. If the daemon is lost between the
 	 * two steps, the cluster is then suspended again. With the opposite order, the loss would
@@ -656,8 +656,8 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-/* Map an error from the core to the offending attribute, if the error identifies one. */
-static enum vcs_ub_attr view_errno_to_attr(int err)
+/* Return the VIEW attribute that caused the core's error @err, or 0 if it is unknown. */
+static enum vcs_ub_attr view_errno_to_bad_attr(int err)
 {
 	switch (err) {
 	case -ESTALE:
@@ -686,7 +686,7 @@ static int ub_cmd_publish_view(struct ub_bridge *bridge, struct genl_info *info)
 	ub_view_publish_end(&bridge->state, &view.update.uuid, !err);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		ub_nl_error(info, view_errno_to_attr(err), err, reason);
+		ub_nl_error(info, view_errno_to_bad_attr(err), err, reason);
 free_view:
 	ub_view_free(&view);
 	return err;
@@ -700,7 +700,7 @@ static int ub_cmd_set_quorate(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
-	return err ? ub_report_core_error(info, VCS_UB_A_GENERATION, err) : 0;
+	return err ? ub_extack_core_error(info, VCS_UB_A_GENERATION, err) : 0;
 }
 
 static int ub_cmd_join_failed(struct ub_bridge *bridge, struct genl_info *info)
@@ -738,7 +738,7 @@ static int ub_cmd_report_suspect(struct ub_bridge *bridge, struct genl_info *inf
 	return 0;
 }
 
-/* Set *@seq to the SEQ attribute of a DELIVER command, or to 0 for another node's message. */
+/* Set *@seq to the SEQ attribute if DELIVER carries this node's own message, otherwise to 0. */
 static int parse_deliver_seq(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
 {
 	bool own = ub_attr_u32(info, VCS_UB_A_FROM) ==
@@ -774,7 +774,7 @@ static int check_deliver_cmd(struct ub_bridge *bridge, struct genl_info *info,
 		err = ub_check_msg_matches_submit(state, *seq, nla_data(data), nla_len(data),
 						  &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_report_state_error(info, err, &error) : 0;
+	return err ? ub_extack_state_error(info, err, &error) : 0;
 }
 
 static int ub_cmd_deliver_msg(struct ub_bridge *bridge, struct genl_info *info)
@@ -795,7 +795,7 @@ static int ub_cmd_deliver_msg(struct ub_bridge *bridge, struct genl_info *info)
 			      nla_len(data));
 	/* Treat an unparsable message (-EPROTO) as delivered, because all nodes ignore it. */
 	if (err && err != -EPROTO)
-		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_extack_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
 	ub_record_delivery(&bridge->state, seq);
 	mutex_unlock(&bridge->lock);
@@ -814,10 +814,10 @@ static int ub_cmd_ack_request(struct ub_bridge *bridge, struct genl_info *info)
 	if (!err && cmd == VCS_UB_CMD_LEAVE)
 		complete_all(&bridge->leave_done);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_report_state_error(info, err, &error) : 0;
+	return err ? ub_extack_state_error(info, err, &error) : 0;
 }
 
-static int ub_report_fence_error(struct genl_info *info, int err)
+static int ub_extack_fence_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EINVAL:
@@ -830,7 +830,7 @@ static int ub_report_fence_error(struct genl_info *info, int err)
 		return ub_nl_error(info, VCS_UB_A_FENCE_COOKIE, err,
 				   "FENCE_COOKIE: too many fences in progress; retry later");
 	default:
-		return ub_report_core_error(info, VCS_UB_A_CLUSTER, err);
+		return ub_extack_core_error(info, VCS_UB_A_CLUSTER, err);
 	}
 }
 
@@ -843,36 +843,39 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 	struct ub_error error = { 0 };
 	int err;
 
-	/* Reserve the FENCED request first: the result may arrive during vcs_provider_fence(). */
+	/*
+	 * Allocate the FENCED request before starting the fence, because the fence may complete
+	 * before vcs_provider_fence() returns.
+	 */
 	mutex_lock(&bridge->lock);
-	err = ub_prealloc_fence_result(&bridge->state, nodeid, incarnation, cookie,
-				       &error);
+	err = ub_alloc_fence_result_request(&bridge->state, nodeid, incarnation, cookie,
+					    &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_report_state_error(info, err, &error);
+		return ub_extack_state_error(info, err, &error);
 	err = vcs_provider_fence(bridge->cluster, nodeid, incarnation, cookie,
 				 delay ? nla_get_u32(delay) : 0);
 	if (!err)
 		return 0;
 	mutex_lock(&bridge->lock);
-	ub_free_fence_result(&bridge->state, cookie);
+	ub_free_fence_result_request(&bridge->state, cookie);
 	mutex_unlock(&bridge->lock);
-	return ub_report_fence_error(info, err);
+	return ub_extack_fence_error(info, err);
 }
 
-static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_check_node_may_join(struct ub_bridge *bridge, struct genl_info *info)
 {
 	int err;
 
 	err = vcs_may_join(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID),
 			   nla_get_flag(info->attrs[VCS_UB_A_PREV_FENCED]));
 	if (err != -EAGAIN)
-		return err ? ub_report_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
+		return err ? ub_extack_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
 			   "NODEID: the node may still need to be fenced; delay its join and retry");
 }
 
-static int ub_cmd_store_state(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_store_daemon_state(struct ub_bridge *bridge, struct genl_info *info)
 {
 	const struct nlattr *attr = info->attrs[VCS_UB_A_STATE];
 
@@ -901,7 +904,7 @@ static int check_sender_is_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 	if (!err && !before_resume)
 		err = ub_check_not_leaving_or_suspended(&bridge->state, &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_report_state_error(info, err, &error) : 0;
+	return err ? ub_extack_state_error(info, err, &error) : 0;
 }
 
 /*
@@ -909,9 +912,9 @@ static int check_sender_is_owner(struct ub_bridge *bridge, struct sk_buff *skb,
  * @required: mask of UB_A() bits for the attributes that the command requires
  * @before_resume: allow the command even while the cluster is suspended or leaving
  */
-static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 required,
-			  bool before_resume,
-			  int (*run)(struct ub_bridge *bridge, struct genl_info *info))
+static int check_owner_and_run_cmd(struct sk_buff *skb, struct genl_info *info, u64 required,
+				   bool before_resume,
+				   int (*run)(struct ub_bridge *bridge, struct genl_info *info))
 {
 	struct ub_bridge *bridge;
 	int err;
@@ -935,7 +938,7 @@ static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 requi
 #define OWNER_DOIT(op, required, before_resume, run)				\
 int vcs_userbridge_nl_##op##_doit(struct sk_buff *skb, struct genl_info *info)	\
 {										\
-	return owner_cmd_doit(skb, info, required, before_resume, run);		\
+	return check_owner_and_run_cmd(skb, info, required, before_resume, run);	\
 }
 
 #define VIEW_ID		(UB_A(UUID) | UB_A(GENERATION))
@@ -947,11 +950,11 @@ OWNER_DOIT(quorate, VIEW_ID | UB_A(QUORATE), false, ub_cmd_set_quorate)
 OWNER_DOIT(deliver, VIEW_ID | UB_A(POSITION) | UB_A(FROM) | UB_A(DATA), false, ub_cmd_deliver_msg)
 OWNER_DOIT(result, UB_A(SEQ), true, ub_cmd_ack_request)
 OWNER_DOIT(fence, UB_A(NODEID) | UB_A(INCARNATION) | UB_A(FENCE_COOKIE), false, ub_cmd_fence)
-OWNER_DOIT(may_join, UB_A(NODEID), false, ub_cmd_may_join)
+OWNER_DOIT(may_join, UB_A(NODEID), false, ub_cmd_check_node_may_join)
 OWNER_DOIT(join_failed, UB_A(ERROR), true, ub_cmd_join_failed)
 OWNER_DOIT(evicted, UB_A(LEAVE_REASON), true, ub_cmd_report_evicted)
 OWNER_DOIT(suspect, UB_A(NODEID) | UB_A(SUSPECT), false, ub_cmd_report_suspect)
-OWNER_DOIT(store, UB_A(STATE), true, ub_cmd_store_state)
+OWNER_DOIT(store, UB_A(STATE), true, ub_cmd_store_daemon_state)
 OWNER_DOIT(ping, 0, true, ub_cmd_ping)
 
 int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)

@@ -275,8 +275,8 @@ static struct ub_request *find_fence_result_request(const struct ub_state *state
 	return NULL;
 }
 
-int ub_prealloc_fence_result(struct ub_state *state, u32 nodeid, u64 incarnation,
-			     u64 fence_cookie, struct ub_error *error)
+int ub_alloc_fence_result_request(struct ub_state *state, u32 nodeid, u64 incarnation,
+				  u64 fence_cookie, struct ub_error *error)
 {
 	struct ub_request *request;
 
@@ -295,7 +295,7 @@ int ub_prealloc_fence_result(struct ub_state *state, u32 nodeid, u64 incarnation
 	return 0;
 }
 
-void ub_free_fence_result(struct ub_state *state, u64 fence_cookie)
+void ub_free_fence_result_request(struct ub_state *state, u64 fence_cookie)
 {
 	struct ub_request *request = find_fence_result_request(state, fence_cookie);
 

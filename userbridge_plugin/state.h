@@ -25,7 +25,7 @@ struct ub_error {
 struct ub_request {
 	u64 seq;		/* 0 if the slot is free */
 	enum vcs_ub_cmd cmd;
-	bool ready;		/* may be sent; false for FENCED until the fence result is known */
+	bool ready;		/* ready to send; a FENCED request must wait for the fence result */
 	bool sent;		/* was sent to the current owner */
 	u64 generation;		/* SUBMIT: generation of the view in which to deliver the message */
 	u64 incarnation;	/* FENCED: incarnation of the fence target */
@@ -63,7 +63,7 @@ struct ub_state {
 	struct ub_request requests[UB_REQUESTS_MAX];
 };
 
-/* Flags returned by ub_check_deadlines(). */
+/* Flags from ub_check_deadlines(): the daemon has timed out; the grace period has expired. */
 #define UB_STALLED	(1U << 0)
 #define UB_GRACE_OVER	(1U << 1)
 
@@ -99,10 +99,10 @@ int ub_queue_submit_request(struct ub_state *state, const void *data, size_t len
  * cleared the flag; the caller must then call vcs_submit_ready().
  */
 bool ub_try_unblock_submit(struct ub_state *state);
-int ub_prealloc_fence_result(struct ub_state *state, u32 nodeid, u64 incarnation,
-			     u64 fence_cookie, struct ub_error *error);
-/* Undo ub_prealloc_fence_result() after the core has rejected the fence. */
-void ub_free_fence_result(struct ub_state *state, u64 fence_cookie);
+int ub_alloc_fence_result_request(struct ub_state *state, u32 nodeid, u64 incarnation,
+				  u64 fence_cookie, struct ub_error *error);
+/* Undo ub_alloc_fence_result_request() after the core has rejected the fence. */
+void ub_free_fence_result_request(struct ub_state *state, u64 fence_cookie);
 bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result);
 /* Handle a RESULT command. Sets *@cmd to the type of the request that was acknowledged. */
 int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
@@ -111,7 +111,10 @@ struct ub_request *ub_request_find(const struct ub_state *state, u64 seq);
 struct ub_request *ub_next_unsent_request(struct ub_state *state);
 u32 ub_nr_pending_requests(const struct ub_state *state);
 
-/* Call these before and after publishing a view. In between, no request is sent to the daemon. */
+/*
+ * Mark the start and the end of publishing a view to the core. Requests to the daemon are held back
+ * in between.
+ */
 void ub_view_publish_begin(struct ub_state *state, u64 generation);
 void ub_view_publish_end(struct ub_state *state, const struct vcs_uuid *uuid,
 			 bool accepted);
@@ -120,7 +123,7 @@ int ub_check_delivery_order(const struct ub_state *state, u64 generation, u64 po
 /* Check that a delivered message from this node matches the oldest pending SUBMIT request. */
 int ub_check_msg_matches_submit(const struct ub_state *state, u64 seq, const void *data,
 				u32 len, struct ub_error *error);
-/* Advance the delivery position and free SUBMIT request @seq (0 for another node's message). */
+/* Count a delivered message. If this node sent it (@seq != 0), free its SUBMIT request. */
 void ub_record_delivery(struct ub_state *state, u64 seq);
 
 #endif /* _VCS_UB_STATE_H */

@@ -249,9 +249,9 @@ static void fence_result_is_queued_until_acked_test(struct kunit *test)
 	claim_ownership_at(OWNER, 0);
 	publish_view(1, true);
 	for (i = 1; i <= UB_FENCES_MAX; i++)
-		KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, i, &error), 0);
-	KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, 99, &error), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, 1, &error), -EALREADY);
+		KUNIT_EXPECT_EQ(test, ub_alloc_fence_result_request(state, 3, 0x3a, i, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_alloc_fence_result_request(state, 3, 0x3a, 99, &error), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, ub_alloc_fence_result_request(state, 3, 0x3a, 1, &error), -EALREADY);
 	/* Nothing is sent before the fence has a result, and only the first result is used. */
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 99, VCS_FENCE_SUCCESS));
@@ -268,8 +268,8 @@ static void fence_result_is_queued_until_acked_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), 0);
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_FENCED);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ESTALE);
-	ub_free_fence_result(state, 6);
-	KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, 6, &error), 0);
+	ub_free_fence_result_request(state, 6);
+	KUNIT_EXPECT_EQ(test, ub_alloc_fence_result_request(state, 3, 0x3a, 6, &error), 0);
 }
 
 static void result_for_wrong_request_is_rejected_test(struct kunit *test)
