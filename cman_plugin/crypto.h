@@ -66,7 +66,7 @@ struct cman_keys {
 	struct cman_key key[2];
 	u32 nr;
 	u32 tx_index;		/* index of the key used for sending */
-	u64 quiet_until_ms;	/* no key mismatch is reported before this time */
+	u64 quiet_until_ms;	/* suppress key mismatch reports until this time */
 };
 
 void cman_keys_init(struct cman_keys *keys, const struct cman_key *key);
@@ -74,7 +74,10 @@ void cman_keys_init(struct cman_keys *keys, const struct cman_key *key);
 void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes,
 		      u64 quiet_until_ms);
 void cman_keys_switch_tx_key(struct cman_keys *keys);
-/* Encrypt or decrypt with the current keys. *@next is set if decryption tried the new key. */
+/*
+ * Encrypt or decrypt with the current keys. Decryption sets *@next if the old key failed during a
+ * key rotation, so that the new key was tried.
+ */
 void cman_keys_encrypt(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
 enum cman_drop cman_keys_decrypt(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
 				 size_t packet_len, size_t *len, bool *next);

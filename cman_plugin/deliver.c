@@ -107,7 +107,7 @@ static void deliver_msg(struct cman_engine *engine)
 			      action->agreed.generation, action->agreed.from,
 			      engine->payload.data, action->agreed.len);
 	/*
-	 * Logging the error is enough. If other nodes have applied the message, the core detects
+	 * Only log the delivery error. If other nodes have applied the message, the core detects
 	 * the inconsistency itself (safety.rst, G7).
 	 */
 	if (err && err != -ESHUTDOWN)
@@ -204,7 +204,10 @@ static void report_join_wait_reason(struct cman_engine *engine)
 	vcs_report_waiting(engine->cluster, reason);
 }
 
-/* Write an entry to the cluster log. Log only the 1st, 2nd, 4th, 8th, ... of identical entries. */
+/*
+ * Write an entry to the cluster log. If an entry repeats, log only its 1st, 2nd, 4th, 8th, ...
+ * occurrence.
+ */
 static void write_cluster_log_entry(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;

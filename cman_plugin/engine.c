@@ -234,13 +234,13 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		.type = CMAN_EV_TICK,
 		.tick = {
 			.late_ms = late_ms,
-			.progress_age_ms = cman_stall_detector_poll_ms(),
+			.progress_age_ms = cman_stall_detector_poll_age_ms(),
 		},
 	};
 
 	engine_handle_event(engine, &event, NULL);
 	if (cman_transport_pool_needs_refill(&engine->transport) ||
-	    (!READ_ONCE(engine->degraded_logged) && cman_feature_delaying_heartbeats()))
+	    (!READ_ONCE(engine->degraded_logged) && cman_timer_degraded_reason()))
 		queue_work(cman_wq, &engine->maintenance);
 }
 
@@ -290,8 +290,8 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		return CMAN_DROP_STATE;
 	/*
 	 * A peer that sends with the new key no longer accepts the old key, so switch to the new
-	 * key before sending a probe. This needs no replay check: even a replayed packet proves
-	 * that the new key is in use.
+	 * key before sending a probe. The switch needs no replay check: even a replayed packet
+	 * proves that the new key is in use.
 	 */
 	if (packet->next_key && !packet->foreign)
 		cman_keys_switch_tx_key(&engine->keys);
@@ -310,15 +310,18 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		    !cman_replay_packet_is_recent(&remote->replay, &packet->outer, cman_now_ms(),
 						  cman_max_packet_delay_ms(engine)))
 			return CMAN_DROP_REPLAY;
-		/* Ignore unknown source addresses: a replay must not make link 0 look healthy. */
+		/*
+		 * Count the packet for link health only if its source address is known, so that a
+		 * replayed packet cannot make link 0 look healthy.
+		 */
 		if (cman_remote_source_is_known_locked(engine, packet))
 			cman_links_mark_rx_locked(remote, packet->from);
-		cman_check_dup_packet_source_locked(engine, packet);
+		cman_remote_recv_duplicate_locked(engine, packet);
 		return CMAN_DROP_DUPLICATE;
 	}
 	if (packet->outer.nodeid == engine->config.nodeid && !outside)
 		return CMAN_DROP_SENDER;
-	cman_remote_check_source_locked(engine, packet);
+	cman_remote_probe_if_new_addr_locked(engine, packet);
 	event.packet.data = reassemble_message_locked(engine, packet, &event.packet.len);
 	if (!event.packet.data)
 		return CMAN_DROP_NONE;
@@ -374,8 +377,8 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
 /*
  * Handle a notice that this node was removed (safety.rst, T3), and reply with a heartbeat. A sender
  * that can still decrypt our heartbeat responds with the current nodelist, which this node then
- * stores. Our replies are not rate limited, because replayed notices would use up any limit, and a
- * genuine notice would then get no reply.
+ * stores. Our replies are not rate limited, because replayed notices could exhaust the rate limit,
+ * and a genuine notice would then get no reply.
  */
 static enum cman_drop receive_removal_notice(struct cman_engine *engine,
 					     const struct cman_packet *packet,

@@ -29,7 +29,7 @@ static void engine_maintenance_workfn(struct work_struct *work)
 {
 	struct cman_engine *engine = container_of(work, struct cman_engine,
 						  maintenance);
-	const char *degraded = cman_feature_delaying_heartbeats();
+	const char *degraded = cman_timer_degraded_reason();
 
 	cman_transport_refill_pool(&engine->transport);
 	if (degraded && !engine->degraded_logged) {
@@ -221,8 +221,8 @@ static int cman_engine_start(struct cman_engine *engine, const struct cman_join_
 }
 
 /*
- * Stop all events, packets and calls into the core. The caller must not hold a lock that such a
- * call takes.
+ * Stop handling events, sending packets and calling into the core. Waits for running calls into the
+ * core, so the caller must not hold any lock that those calls take.
  */
 static void cman_engine_stop(struct cman_engine *engine)
 {
@@ -318,7 +318,7 @@ static void show_stats(struct cman_engine *engine, struct seq_file *seq)
 /* Print the state and counters for debugfs as "key: value" lines. */
 static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 {
-	const char *degraded = cman_feature_delaying_heartbeats();
+	const char *degraded = cman_timer_degraded_reason();
 
 	show_status(engine, seq);
 	seq_printf(seq, "heartbeat_ms: %u\n", engine->config.heartbeat_ms);

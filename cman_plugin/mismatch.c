@@ -17,8 +17,9 @@
 #define MISMATCH_ACTIVE_MS	5000
 
 /*
- * Each text is prefixed with "node 3 at 192.0.2.3", or with "packets from 192.0.2.3" if the sender
- * cannot be authenticated. The result must fit into VCS_TEXT_MAX characters.
+ * Log messages for each mismatch type. Each is prefixed with "node 3 at 192.0.2.3", or with
+ * "packets from 192.0.2.3" if the sender cannot be authenticated. The result must fit into
+ * VCS_TEXT_MAX characters.
  */
 static const struct {
 	const char *local;
@@ -113,7 +114,8 @@ static void mismatch_format(const struct cman_mismatch_entry *entry, u32 nodeid,
 
 /*
  * Record a mismatch, and log it if it is new. Returns true if the sender should be notified now.
- * @nodeid is 0 for an unauthenticated, unknown sender. Such senders get one entry per address.
+ * @nodeid is 0 for an unauthenticated, unknown sender; mismatches of such senders are recorded per
+ * source address.
  */
 static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type, bool remote,
 			    const struct cman_packet *packet, u32 nodeid, u32 limit)

@@ -47,7 +47,10 @@ struct cman_mismatch_log {
 	struct cman_mismatch_entry list[CMAN_MISMATCHES_MAX];
 };
 
-/* Call the next two functions with BHs disabled and without engine->lock. */
+/*
+ * Call cman_mismatch_report() and cman_mismatch_recv_report() with BHs disabled and without
+ * engine->lock.
+ */
 void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 			  const struct cman_packet *packet);
 enum cman_drop cman_mismatch_recv_report(struct cman_engine *engine,

@@ -21,7 +21,10 @@
 #include "links.h"
 #include "nodelist.h"
 
-/* Version of the on-disk format. Stored nodelists must stay readable if CMAN_VERSION changes. */
+/*
+ * Version of the on-disk nodelist format. It is separate from CMAN_VERSION, so that stored
+ * nodelists stay readable after a protocol change.
+ */
 #define BLOB_FORMAT	1
 
 static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);

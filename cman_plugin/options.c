@@ -77,7 +77,7 @@ static const struct {
 
 struct cman_parser {
 	struct cman_join_opts *opts;
-	unsigned long seen;		/* options parsed so far, by enum cman_opt */
+	unsigned long seen;		/* bitmap of the options parsed so far (enum cman_opt) */
 	char *reason;
 	size_t reason_len;
 };

@@ -126,9 +126,12 @@ bool cman_remote_source_is_known_locked(struct cman_engine *engine,
 	       (verified && cman_addr_equal(packet->from, &verified->addr));
 }
 
-/* Record the arrival of an accepted @packet. If its source address is unverified, probe it. */
-void cman_remote_check_source_locked(struct cman_engine *engine,
-				     const struct cman_packet *packet)
+/*
+ * Probe the source address of an accepted @packet if the address is unverified. If a probe has
+ * already verified the address, mark its path as having received a packet.
+ */
+void cman_remote_probe_if_new_addr_locked(struct cman_engine *engine,
+					  const struct cman_packet *packet)
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
 	struct cman_verified_addr *verified = find_verified_addr(remote, packet->outer.incarnation);
@@ -147,17 +150,17 @@ void cman_remote_check_source_locked(struct cman_engine *engine,
  * working link 0 by replaying a packet with another of the sender's addresses as its source. So
  * probe an unknown address only while link 0 is down.
  */
-void cman_check_dup_packet_source_locked(struct cman_engine *engine,
-					 const struct cman_packet *packet)
+void cman_remote_recv_duplicate_locked(struct cman_engine *engine,
+				       const struct cman_packet *packet)
 {
 	if (engine->remotes[packet->index].links[0].health.state == VCS_LINK_DOWN ||
 	    cman_remote_source_is_known_locked(engine, packet))
-		cman_remote_check_source_locked(engine, packet);
+		cman_remote_probe_if_new_addr_locked(engine, packet);
 }
 
 /*
- * Change the nodelist address of link 0. Incarnations that have already replied to a probe keep
- * their current address.
+ * Change the nodelist address of @remote's link 0. Packets for incarnations that have already
+ * replied to a probe still go to the old address.
  */
 void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
 				 const union cman_addr *conf_addr)

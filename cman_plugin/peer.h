@@ -35,10 +35,10 @@ const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation);
 bool cman_remote_source_is_known_locked(struct cman_engine *engine,
 					const struct cman_packet *packet);
-void cman_check_dup_packet_source_locked(struct cman_engine *engine,
-					 const struct cman_packet *packet);
-void cman_remote_check_source_locked(struct cman_engine *engine,
-				     const struct cman_packet *packet);
+void cman_remote_recv_duplicate_locked(struct cman_engine *engine,
+				       const struct cman_packet *packet);
+void cman_remote_probe_if_new_addr_locked(struct cman_engine *engine,
+					  const struct cman_packet *packet);
 enum cman_drop cman_remote_recv_probe_locked(struct cman_engine *engine,
 					     const struct cman_packet *packet);
 

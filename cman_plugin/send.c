@@ -10,7 +10,7 @@
 #include "engine.h"
 #include "send.h"
 
-#define TX_QUEUE_MAX	1024	/* limit in packets; half is reserved for heartbeats */
+#define TX_QUEUE_MAX	1024	/* maximum queued packets; half are reserved for heartbeats */
 
 /*
  * The recipients of a packet, grouped by the destination address to use on link 0: the address in
@@ -256,10 +256,7 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		const struct cman_remote *remote = &engine->remotes[node];
 		u64 verified_mask = 0, live_mask = 0;
 
-		/*
-		 * Skip our own node ID. A host that duplicates our node ID is sent nothing but
-		 * probes.
-		 */
+		/* Skip our own node ID: another host that uses the same ID gets only probes. */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;
 		for (i = 0; i < CMAN_SENDERS; i++) {

@@ -218,7 +218,7 @@ void cman_ticker_del(struct cman_ticker *ticker)
 	synchronize_rcu();
 }
 
-const char *cman_feature_delaying_heartbeats(void)
+const char *cman_timer_degraded_reason(void)
 {
 	if (IS_ENABLED(CONFIG_PREEMPT_RT))
 		return "PREEMPT_RT";
@@ -228,9 +228,10 @@ const char *cman_feature_delaying_heartbeats(void)
 }
 
 /*
- * Time of progress_work's last run. Heartbeats are sent from interrupt context, so they do not
- * prove that the node can run processes. Each tick therefore queues progress_work, on the same kind
- * of workqueue that recovery uses. Every heartbeat includes this timestamp's age.
+ * Time of progress_work's last run, for stall detection. Heartbeats are sent from interrupt
+ * context, so they do not prove that the node can run processes. Each tick therefore queues
+ * progress_work, on the same kind of workqueue that recovery uses. Every heartbeat includes this
+ * timestamp's age.
  */
 static atomic64_t progress_ns;
 
@@ -246,7 +247,7 @@ static void stall_detector_workfn(struct work_struct *work)
 
 static DECLARE_WORK(progress_work, stall_detector_workfn);
 
-u32 cman_stall_detector_poll_ms(void)
+u32 cman_stall_detector_poll_age_ms(void)
 {
 	s64 age = ktime_get_ns() - atomic64_read(&progress_ns);
 

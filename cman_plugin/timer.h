@@ -36,13 +36,13 @@ int cman_ticker_add(struct cman_ticker *ticker);
 void cman_ticker_del(struct cman_ticker *ticker);
 
 /* Return the name of the kernel feature that lets CPU load delay heartbeats, or NULL if none. */
-const char *cman_feature_delaying_heartbeats(void);
+const char *cman_timer_degraded_reason(void);
 
 void cman_stall_detector_touch(void);	/* record that processes are still being scheduled */
 void cman_stall_detector_stop(void);
 
 /* Requeue the stall detector's work item, and return the time since that work item last ran. */
-u32 cman_stall_detector_poll_ms(void);
+u32 cman_stall_detector_poll_age_ms(void);
 
 /* Workqueue for unordered background work that must make progress when memory is low. */
 extern struct workqueue_struct *cman_wq;

@@ -39,7 +39,7 @@
  */
 #define POOL_PER_PATH	6
 #define POOL_RESERVED_PER_PATH	3
-/* DSCP CS6, network control. */
+/* IP TOS byte of all packets: DSCP CS6 (network control). */
 #define CMAN_TOS	0xc0
 #define CMAN_ENCAP_TYPE	1	/* any nonzero value enables the encapsulation hook */
 #define CMAN_HEADROOM	(LL_MAX_HEADER + sizeof(struct ipv6hdr) + \
@@ -250,7 +250,7 @@ bool cman_transport_pool_needs_refill(const struct cman_transport *transport)
 	       (POOL_PER_PATH - 1) * READ_ONCE(transport->nr_paths);
 }
 
-/* Take a buffer from the pool. Only heartbeats may use the reserved half. */
+/* Take an skb from the emergency pool. Only heartbeats may use the pool's reserved half. */
 VISIBLE_IF_KUNIT struct sk_buff *
 cman_transport_pool_get(struct cman_transport *transport, bool heartbeat)
 {

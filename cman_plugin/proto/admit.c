@@ -34,7 +34,7 @@ cman_set cman_joiners_answered_last_challenge(const struct cman_sm *sm)
 	return present;
 }
 
-cman_set cman_joiners_promised_to_this_node(const struct cman_sm *sm)
+cman_set cman_joiners_last_answered_this_node(const struct cman_sm *sm)
 {
 	cman_set bound = 0;
 	u32 i;
@@ -114,8 +114,8 @@ static bool join_info_lists_prev_incarnation(const struct vcs_join_info *join_in
  * - reboot_fences is set and the host has rebooted: the joiner has a new load ID but the same
  *   machine ID, which is known and is not shared with another member.
  */
-static bool join_info_shows_io_ended(const struct cman_sm *sm, u32 index, u64 incarnation,
-				     u64 load_id, const u8 *machine_id)
+static bool join_info_proves_io_stopped(const struct cman_sm *sm, u32 index, u64 incarnation,
+					u64 load_id, const u8 *machine_id)
 {
 	const struct vcs_join_info *info = &sm->admit.joiners[index].join_info;
 	static const u8 unknown[VCS_MACHINE_ID_LEN];
@@ -141,8 +141,9 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 }
 
 /*
- * If the joiner was never a member, the view has no previous incarnation to check. Return true in
- * that case if no stateful listener, such as a mounted filesystem, remains on the joiner's host.
+ * Return true if the JOIN shows that the joiner's previous incarnations can no longer do I/O. For a
+ * joiner that was never a member, it is enough that no stateful listener, such as a mounted
+ * filesystem, remains on the joiner's host.
  */
 bool cman_prev_incarnation_cannot_do_io(const struct cman_sm *sm, u32 index)
 {
@@ -151,15 +152,15 @@ bool cman_prev_incarnation_cannot_do_io(const struct cman_sm *sm, u32 index)
 
 	if (sm->members & cman_bit(index)) {
 		entry = &sm->state.members[sm->entry_of[index]];
-		return join_info_shows_io_ended(sm, index, entry->incarnation, entry->load_id,
-						entry->machine_id);
+		return join_info_proves_io_stopped(sm, index, entry->incarnation, entry->load_id,
+						   entry->machine_id);
 	}
 	former = cman_find_former_member(sm, cman_nodeid(sm, index));
 	if (!former)
 		return sm->admit.joiners[index].join_info.drained;
 	return !former->clean &&
-	       join_info_shows_io_ended(sm, index, former->incarnation, former->load_id,
-					former->machine_id);
+	       join_info_proves_io_stopped(sm, index, former->incarnation, former->load_id,
+					   former->machine_id);
 }
 
 bool cman_prev_incarnation_is_fenced(const struct cman_sm *sm, u32 index)
@@ -407,7 +408,10 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 		admit_detect_competing_coordinator(sm, from, msg);
 	}
 	if (!may_challenge_joiners(sm)) {
-		/* Discard the joiner's response, because this node must not admit joiners now. */
+		/*
+		 * This node may not admit joiners now, so invalidate the joiner's challenge
+		 * response.
+		 */
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
 	}

@@ -6,14 +6,13 @@
 #include "state.h"
 
 /*
- * These functions return subsets of the joiners that are still sending JOINs:
- *  - verified joiners, which have responded to at least one challenge from this node;
- *  - present joiners, which have responded to the latest challenge from this node;
- *  - joiners whose latest response went to this node, not to another coordinator.
+ * These functions return subsets of the joiners that are still sending JOINs. In order: the joiners
+ * that have answered any challenge from this node; those that have answered this node's latest
+ * challenge; and those whose latest answer went to this node, not to another coordinator.
  */
 cman_set cman_joiners_answered_any_challenge(const struct cman_sm *sm);
 cman_set cman_joiners_answered_last_challenge(const struct cman_sm *sm);
-cman_set cman_joiners_promised_to_this_node(const struct cman_sm *sm);
+cman_set cman_joiners_last_answered_this_node(const struct cman_sm *sm);
 /* Return the joiners that the core refuses to admit until a fence has completed. */
 cman_set cman_joiners_awaiting_fence(const struct cman_sm *sm);
 

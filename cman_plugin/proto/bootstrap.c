@@ -98,7 +98,7 @@ static bool initial_nodelist_is_single_node(const struct cman_sm *sm)
 }
 
 /* Return the nodes that may become members but are neither in @set nor confirmed powered off. */
-static cman_set nodes_missing_from_set(const struct cman_sm *sm, cman_set set)
+static cman_set eligible_nodes_to_wait_for(const struct cman_sm *sm, cman_set set)
 {
 	return sm->eligible & ~set & ~sm->bootstrap.powered_off;
 }
@@ -112,7 +112,7 @@ static cman_set nodes_missing_from_set(const struct cman_sm *sm, cman_set set)
  */
 static bool may_form_without_waiting(const struct cman_sm *sm, cman_set set)
 {
-	return !nodes_missing_from_set(sm, set) && !initial_nodelist_is_single_node(sm) &&
+	return !eligible_nodes_to_wait_for(sm, set) && !initial_nodelist_is_single_node(sm) &&
 	       !nodes_unreachable_by_peers(sm, set) && cman_has_enough_votes(sm, set);
 }
 
@@ -156,7 +156,7 @@ static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_
 		return CMAN_FORM_SINGLE_NODE;
 	if (!cman_is_majority(sm, set) && has_joint_nodelist_conflict(sm))
 		return CMAN_FORM_TIE;
-	if (!nodes_missing_from_set(sm, set) && nodes_unreachable_by_peers(sm, set))
+	if (!eligible_nodes_to_wait_for(sm, set) && nodes_unreachable_by_peers(sm, set))
 		return CMAN_FORM_PARTITIONED;
 	if (must_wait_for_all_nodes(sm))
 		return CMAN_FORM_ALL;
@@ -168,7 +168,7 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 	return sm->bootstrap.majority_ms + sm->config.join_wait_ms;
 }
 
-/* True if a wait with this @reason ends when join_wait expires. Other waits are indefinite. */
+/* True if waiting to form a cluster for @reason ends after join_wait; other waits have no limit. */
 static bool wait_reason_has_timeout(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
@@ -362,7 +362,7 @@ static void bootstrap_propose(struct cman_sm *sm)
 	bootstrap_send_request(sm, sm->all, CMAN_MSG_FORM_ACCEPT);
 }
 
-static void bootstrap_decide(struct cman_sm *sm, struct cman_msg *msg)
+static void bootstrap_broadcast_decide(struct cman_sm *sm, struct cman_msg *msg)
 {
 	cman_msg_init(sm, msg, CMAN_MSG_DECIDE);
 	msg->slot = 1;
@@ -398,7 +398,7 @@ bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision)
 	if (!(form->peer_is_off ? cman_has_enough_votes(sm, form->answered) :
 				  cman_is_majority(sm, form->answered)))
 		return false;
-	bootstrap_decide(sm, decision);
+	bootstrap_broadcast_decide(sm, decision);
 	return true;
 }
 
@@ -435,7 +435,7 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 	else if (wait.reason == CMAN_FORM_PARTITIONED)
 		wait.missing = nodes_unreachable_by_peers(sm, found);
 	else if (wait.reason == CMAN_FORM_ALL)
-		wait.missing = nodes_missing_from_set(sm, found);
+		wait.missing = eligible_nodes_to_wait_for(sm, found);
 	else if (!wait.unknown_nodeid)
 		wait.missing = sm->all & ~found;
 	if (wait_reason_has_timeout(sm, wait.reason) && join_wait_deadline(sm) > sm->now)

@@ -37,7 +37,7 @@ static bool bootstrap_ballot_equal(const struct cman_form_ballot *a,
 
 bool cman_checkpoint_is_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark)
 {
-	/* Skip the checkpoint after a leave or eviction, because nothing would ever restore it. */
+	/* No checkpoint is needed after a leave or eviction, because it would never be restored. */
 	if (sm->role == CMAN_ROLE_ENDED || sm->leave.lingering)
 		return false;
 	return mark->role != sm->role || mark->slot != sm->paxos.slot ||
@@ -66,7 +66,7 @@ void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view)
 	cman_get_current_view(sm, view);
 }
 
-bool cman_checkpoint_node_is_quorate(const struct cman_sm *sm)
+bool cman_checkpoint_self_is_quorate(const struct cman_sm *sm)
 {
 	return local_node_is_member(sm) && !sm->leave.lingering && cman_is_quorate(sm);
 }
@@ -82,7 +82,7 @@ static void encode_value(struct cman_writer *w, const u8 *value, u32 len)
 	cman_put_bytes(w, value, len);
 }
 
-static void save_pre_join_state(struct cman_writer *w, const struct cman_sm *sm)
+static void save_non_member_state(struct cman_writer *w, const struct cman_sm *sm)
 {
 	const struct cman_bootstrap *form = &sm->bootstrap;
 
@@ -199,7 +199,7 @@ size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max)
 	if (local_node_is_member(sm))
 		save_member_state(&w, sm);
 	else
-		save_pre_join_state(&w, sm);
+		save_non_member_state(&w, sm);
 	return w.error ? 0 : w.len;
 }
 
@@ -231,7 +231,7 @@ static bool restore_accepted_value(struct cman_sm *sm, struct cman_reader *r, u6
 	return true;
 }
 
-static enum cman_drop restore_pre_join_state(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop restore_non_member_state(struct cman_sm *sm, struct cman_reader *r)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
 
@@ -250,7 +250,7 @@ static enum cman_drop restore_pre_join_state(struct cman_sm *sm, struct cman_rea
 	return CMAN_DROP_NONE;
 }
 
-/* If the current view is the latest decision, put that decision back into the Paxos ring. */
+/* If the last Paxos decision was the current view, restore that decision to paxos.ring. */
 static void restore_view_decision(struct cman_sm *sm)
 {
 	size_t len = cman_view_encode(&sm->state, sm->buf, CMAN_VALUE_MAX);
@@ -379,7 +379,7 @@ enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t
 	sm->cookie = random;
 	sm->role = role;
 	drop = role == CMAN_ROLE_MEMBER ? restore_member_state(sm, &r) :
-					  restore_pre_join_state(sm, &r);
+					  restore_non_member_state(sm, &r);
 	if (drop)
 		return drop;
 	if (r.error)

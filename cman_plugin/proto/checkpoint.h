@@ -68,7 +68,7 @@ void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view);
  * Return true if this node is an active member and is quorate now, even if CMAN_ACT_QUORATE has not
  * been emitted yet.
  */
-bool cman_checkpoint_node_is_quorate(const struct cman_sm *sm);
+bool cman_checkpoint_self_is_quorate(const struct cman_sm *sm);
 /* True if this node is a member, and a live peer has a newer view than the restored one. */
 bool cman_checkpoint_view_is_outdated(const struct cman_sm *sm);
 

@@ -317,8 +317,8 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 
 /*
  * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore names the last
- * slot decided under the same ballot. An ACCEPT that is used in place of the DECIDE must pass the
- * same checks as a DECIDE.
+ * slot decided under the same ballot, and can stand in for that DECIDE. Apply the same checks to
+ * the ACCEPT as to a DECIDE.
  */
 bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 				       const struct cman_from *from,
@@ -339,9 +339,9 @@ bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
  * proves the sender's progress even if the slot has already been decided. Do not ignore such late
  * replies: the slowest member always replies after the decision, and would appear stuck.
  */
-bool cman_msg_implies_sender_learned_slot(const struct cman_sm *sm,
-					  const struct cman_from *from,
-					  const struct cman_msg *msg)
+bool cman_msg_proves_prev_slots_learned(const struct cman_sm *sm,
+					const struct cman_from *from,
+					const struct cman_msg *msg)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 
@@ -387,7 +387,7 @@ static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from 
 	       msg->generation == sm->state.generation;
 }
 
-/* Resend the view to a sender that was admitted but does not yet know that it is a member. */
+/* Resend the current view to a joiner that was admitted but has not learned of its admission. */
 static void resend_view_to_joiner(struct cman_sm *sm, const struct cman_from *from)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -421,7 +421,7 @@ bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		cman_send_evicted_msg(sm, from);
 		return true;
 	} else if (from->member && (ended & cman_bit(from->index))) {
-		/* The member was fenced but is still running. Notify it that it is evicted. */
+		/* The member was fenced but is still running, so send it EVICTED. */
 		cman_send_evicted_msg(sm, from);
 	} else if (msg->slot > sm->paxos.slot) {
 		cman_request_decisions(sm, from->index);

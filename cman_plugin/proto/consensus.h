@@ -39,9 +39,9 @@ bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 				       const struct cman_from *from,
 				       const struct cman_msg *msg);
 /* True if @msg proves that the sender has learned the decisions of all slots below msg->slot. */
-bool cman_msg_implies_sender_learned_slot(const struct cman_sm *sm,
-					  const struct cman_from *from,
-					  const struct cman_msg *msg);
+bool cman_msg_proves_prev_slots_learned(const struct cman_sm *sm,
+					const struct cman_from *from,
+					const struct cman_msg *msg);
 /*
  * True if this node may deliver the batch in the ACCEPT @msg without waiting for a DECIDE: early
  * delivery is enabled, sm->busy is clear, and the proposer and this node together are a majority.

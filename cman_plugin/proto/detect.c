@@ -71,7 +71,7 @@ static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 
  * Return true if it is better to evict @a than @b: @a has fewer nodes, or else fewer votes, or else
  * higher node indexes.
  */
-static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a, cman_set b)
+static bool eviction_set_is_cheaper(const struct cman_nodelist *nodelist, cman_set a, cman_set b)
 {
 	u32 na = cman_set_weight(a), nb = cman_set_weight(b);
 	u32 va = cman_sum_votes(nodelist, a), vb = cman_sum_votes(nodelist, b);
@@ -119,7 +119,7 @@ static cman_set choose_evictions_greedy(const struct cman_nodelist *nodelist, co
 
 			if (nr > most ||
 			    (nr == most &&
-			     is_cheaper_to_evict(nodelist, cman_bit(i), cman_bit(worst)))) {
+			     eviction_set_is_cheaper(nodelist, cman_bit(i), cman_bit(worst)))) {
 				most = nr;
 				worst = i;
 			}
@@ -141,7 +141,7 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 		return 0;
 	for (path = 0; path < 1U << EXACT_MAX; path++) {
 		evicted = candidate_eviction_set(links, nodes, path);
-		if (evicted && (!best || is_cheaper_to_evict(nodelist, evicted, best)))
+		if (evicted && (!best || eviction_set_is_cheaper(nodelist, evicted, best)))
 			best = evicted;
 	}
 	return best ? best : choose_evictions_greedy(nodelist, links, nodes);
@@ -280,7 +280,10 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	update_peer_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
 			       from->incarnation, msg);
 	update_unknown_node_status(sm, from->index, msg);
-	/* A member has reconnected only if the HELLO is from the incarnation in the view. */
+	/*
+	 * Clear the disconnected flag, unless the node is a member and this HELLO comes from a
+	 * different incarnation than the one in the view.
+	 */
 	if (from->member || !(sm->members & cman_bit(from->index)))
 		sm->detect.lost &= ~cman_bit(from->index);
 }
@@ -336,7 +339,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 				*member = peer->other;
 				memset(&peer->other, 0, sizeof(peer->other));
 			}
-			/* A new member that sent heartbeats while joining is connected. */
+			/* Treat a new member as connected if it sent heartbeats while joining. */
 			if (member->last_rx_ms)
 				sm->detect.lost &= ~cman_bit(i);
 			peer->suspect = false;
@@ -405,7 +408,7 @@ static cman_set find_unreachable_nodes(const struct cman_sm *sm)
 
 		if (member)
 			track = &sm->detect.peers[i].member;
-		if ((member && cman_is_in_other_cluster(sm, track)) ||
+		if ((member && cman_peer_is_in_other_cluster(sm, track)) ||
 		    !track->deadline_ms || sm->now >= track->deadline_ms ||
 		    track->stalled || (sm->detect.lost & cman_bit(i)))
 			unreachable |= cman_bit(i);
@@ -464,7 +467,7 @@ static void collect_reachability_reports(const struct cman_sm *sm, struct cman_e
 	cman_for_each(i, cman_reachable_members(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (!cman_is_in_same_view(sm, track))
+		if (!cman_peer_is_in_same_view(sm, track))
 			continue;
 		evidence->reporters |= cman_bit(i);
 		evidence->unreachable[i] = track->unreachable & sm->members;
@@ -547,7 +550,7 @@ static void update_grace_period(struct cman_sm *sm)
  * Return the members that are in a grace period according to this node or any reachable member. The
  * local state alone is not enough, because this node may not have noticed the outage.
  */
-static cman_set members_in_grace_on_any_node(const struct cman_sm *sm)
+static cman_set members_in_grace_cluster_wide(const struct cman_sm *sm)
 {
 	cman_set in_grace = sm->detect.in_grace;
 	u32 i;
@@ -557,7 +560,7 @@ static cman_set members_in_grace_on_any_node(const struct cman_sm *sm)
 	cman_for_each(i, cman_reachable_members(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (cman_is_in_same_view(sm, track))
+		if (cman_peer_is_in_same_view(sm, track))
 			in_grace |= track->in_grace;
 	}
 	return in_grace;
@@ -575,8 +578,8 @@ static cman_set members_unable_to_reach(const struct cman_evidence *evidence, u3
 }
 
 /*
- * Log the failure of member @i once. An eviction is logged only after two heartbeat intervals,
- * because a node failure initially looks like a broken link.
+ * Log once that member @i is dead or will be evicted. An eviction is logged only after two
+ * heartbeat intervals, because a node failure initially looks like a broken link.
  */
 static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 			      const struct cman_evidence *evidence)
@@ -613,7 +616,7 @@ static void update_failed_members(struct cman_sm *sm)
 	 * because of a broken link to that member.
 	 */
 	detect->evict = cman_choose_evictions(&sm->config.nodes, &evidence,
-					      detect->dead | members_in_grace_on_any_node(sm));
+					      detect->dead | members_in_grace_cluster_wide(sm));
 	failed = detect->dead | detect->evict;
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
@@ -668,7 +671,7 @@ cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 	u32 heartbeat_ms = sm->config.heartbeat_ms;
 	u32 dead_threshold = cman_config_failure_timeout_ms(&sm->config) / heartbeat_ms;
 	u64 link_ms = (u64)heartbeat_ms * (dead_threshold / 2 + 3);
-	cman_set dead = detect->dead & ~members_in_grace_on_any_node(sm), remove = 0;
+	cman_set dead = detect->dead & ~members_in_grace_cluster_wide(sm), remove = 0;
 
 	if (majority_is_reachable(sm) &&
 	    (sm->link_unstable || quorum_regained_within(sm, QUORUM_HOLDOFF_MS)))

@@ -43,7 +43,7 @@ static const char *check_joiner_invariants(const struct cman_sm *sm)
 	cman_set set = cman_joiners_answered_last_challenge(sm);
 	u32 i;
 
-	if (set & ~cman_joiners_promised_to_this_node(sm))
+	if (set & ~cman_joiners_last_answered_this_node(sm))
 		return "a joiner counted as present has since responded to another coordinator";
 	cman_for_each(i, set)
 		if (!sm->admit.joiners[i].nonce)

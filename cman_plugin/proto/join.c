@@ -22,10 +22,11 @@ static void join_start(struct cman_sm *sm, u32 index)
 }
 
 /*
- * The nodes that were missing when quorum was forced (outdated nodes) may have formed a second
- * cluster. That cluster would fence the nodes of our cluster one at a time, until only the second
- * cluster is left. A fenced node must therefore not rejoin our cluster after its reboot. Otherwise
- * both clusters would keep running, and both would write to the shared storage (safety.rst, T5).
+ * Return the nodes that keep this node from joining because they may be running a second cluster:
+ * the nodes that were missing when quorum was forced (outdated nodes). That cluster would fence the
+ * nodes of our cluster one at a time, until only the second cluster is left. A fenced node must
+ * therefore not rejoin our cluster after its reboot. Otherwise both clusters would keep running,
+ * and both would write to the shared storage (safety.rst, T5).
  */
 cman_set cman_nodes_blocking_join(const struct cman_sm *sm)
 {

@@ -118,8 +118,8 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
  * Leave if @msg comes from another cluster that has our key and takes precedence (safety.rst, P10).
  * Two quorate clusters can exist if their nodelists differ, or if a node was wrongly confirmed as
  * powered off. Two inquorate clusters can exist if nodes rebooted during bootstrap. Leave only
- * after the conflict has lasted for two failure detection times, because a node that was paused may
- * wrongly report quorum for up to one detection time.
+ * after the conflict has lasted for two heartbeat timeouts, because a node that was paused may
+ * wrongly report quorum for up to one heartbeat timeout.
  */
 void cman_leave_check_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg)
 {
@@ -139,7 +139,7 @@ void cman_leave_check_cluster_conflict(struct cman_sm *sm, const struct cman_msg
 	cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
-void cman_leave_after_removal_from_view(struct cman_sm *sm)
+void cman_leave_handle_own_removal(struct cman_sm *sm)
 {
 	enum vcs_leave_reason reason = VCS_LEAVE_FAILED;
 	u32 i;

@@ -14,7 +14,7 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 /* Handle a HELLO that may come from another cluster with the same key (safety.rst, P10). */
 void cman_leave_check_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg);
 /* Handle a decided view that no longer contains this node. */
-void cman_leave_after_removal_from_view(struct cman_sm *sm);
+void cman_leave_handle_own_removal(struct cman_sm *sm);
 /*
  * Called on each tick after this node's clean leave. Resend the view that omits this node, until
  * all remaining members have learned that view.

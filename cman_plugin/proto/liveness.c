@@ -10,16 +10,16 @@
  * view: the peer may never have learned of its admission, and may then have formed a cluster with
  * other nodes.
  */
-bool cman_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
+bool cman_peer_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
 {
 	return track->role == CMAN_ROLE_MEMBER &&
 	       !cman_uuid_equal(&track->uuid, &sm->state.uuid);
 }
 
-bool cman_is_in_same_view(const struct cman_sm *sm, const struct cman_track *track)
+bool cman_peer_is_in_same_view(const struct cman_sm *sm, const struct cman_track *track)
 {
 	return track->role == CMAN_ROLE_MEMBER &&
-	       !cman_is_in_other_cluster(sm, track) &&
+	       !cman_peer_is_in_other_cluster(sm, track) &&
 	       track->generation == sm->state.generation;
 }
 
@@ -71,7 +71,7 @@ bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 
 		if (track->duplicates & bit)
 			return false;
-		if ((sm->members & bit) && cman_is_in_same_view(sm, track) &&
+		if ((sm->members & bit) && cman_peer_is_in_same_view(sm, track) &&
 		    !(track->unreachable & bit))
 			return false;
 	}
@@ -79,8 +79,8 @@ bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * If the node with the other nodelist was a member of some cluster, keep returning its ID even
- * after its heartbeats have stopped, because the node may still be doing I/O.
+ * An unknown node that was a member of some cluster is reported even after its heartbeats have
+ * stopped, because the node may still be doing I/O.
  */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm)
 {
@@ -123,8 +123,9 @@ u64 cman_min_learned_slot(const struct cman_sm *sm)
 }
 
 /*
- * Also use the learned slots that other members report, so that a single broken link between this
- * node and node @index does not stall the cluster.
+ * Return the last Paxos slot that member @index has learned. Also use the slots that other members
+ * report, so that a single broken link between this node and node @index does not stall the
+ * cluster.
  */
 u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 {
@@ -134,7 +135,7 @@ u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 	cman_for_each(i, sm->members & cman_monitored_nodes(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (cman_is_in_same_view(sm, track) && !(track->unreachable & cman_bit(index)))
+		if (cman_peer_is_in_same_view(sm, track) && !(track->unreachable & cman_bit(index)))
 			slot = max_t(u64, slot, track->min_slot);
 	}
 	return slot;

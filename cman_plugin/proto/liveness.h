@@ -61,8 +61,8 @@ static inline bool cman_has_same_initial_nodelist(const struct cman_sm *sm,
 	return track->origin == cman_initial_nodelist_digest(sm);
 }
 
-bool cman_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track);
-bool cman_is_in_same_view(const struct cman_sm *sm, const struct cman_track *track);
+bool cman_peer_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track);
+bool cman_peer_is_in_same_view(const struct cman_sm *sm, const struct cman_track *track);
 /* Return this node and every node that has recently sent a heartbeat, from any incarnation. */
 cman_set cman_live_nodes(const struct cman_sm *sm);
 /* True if this node still receives heartbeats from an older incarnation of node @index. */

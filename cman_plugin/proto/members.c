@@ -106,8 +106,8 @@ bool cman_view_matches_nodelist(const struct cman_state *view, const struct cman
 	u32 i;
 
 	/*
-	 * Allow tombstones in view->fenced: a nodelist that was forced after the view was proposed
-	 * may have deleted a fenced node.
+	 * Allow view->fenced to include deleted nodes (tombstones): a nodelist that was forced
+	 * after the view was proposed may have deleted a fenced node.
 	 */
 	if (view->fenced & ~cman_indexes_below(nodes->nr))
 		return false;

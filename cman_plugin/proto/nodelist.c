@@ -87,7 +87,10 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 		       "votes: at least one node must have a vote";
 }
 
-/* Return the address for @i = node index * VCS_LINKS_MAX + link, or NULL if the link is unused. */
+/*
+ * Return the address of link @i % VCS_LINKS_MAX of node index @i / VCS_LINKS_MAX, or NULL if the
+ * link is unused or the node was deleted.
+ */
 static const struct cman_endpoint *nth_link_addr(const struct cman_nodelist *nodes, u32 i)
 {
 	const struct cman_node *node = &nodes->node[i / VCS_LINKS_MAX];
@@ -152,7 +155,10 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
-		/* Omit the addresses of nodelist version 0, which can differ from host to host. */
+		/*
+		 * Hash no addresses for nodelist version 0, where they can differ from host to
+		 * host.
+		 */
 		if (nodes->version)
 			digest = digest_add_addresses(digest, node);
 	}

@@ -112,12 +112,17 @@ bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
  */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 
-/* The encoding version that introduced links 1 to 3, the failure timeout and cman_node.outdated. */
+/*
+ * The nodelist format version that added links 1 to 3, failure_timeout_ms and cman_node.outdated.
+ */
 #define CMAN_NODELIST_FORMAT_LINKS	1
 
 /* Return the oldest version of the encoding that can express @nodes. */
 u32 cman_nodelist_min_format(const struct cman_nodelist *nodes);
-/* Encode or decode a nodelist whose version is not 0. Decoding returns false on invalid input. */
+/*
+ * Encode or decode a nodelist. The initial nodelist (version 0) is never encoded. Decoding returns
+ * false on invalid input.
+ */
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
 bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes);
 

@@ -25,8 +25,8 @@ bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value, u3
 }
 
 /*
- * There is no need to compare the accepted value with the decided value, because only one value is
- * proposed per ballot and slot.
+ * Matching the ballot and slot identifies the decided value without comparing its contents, because
+ * only one value is proposed per ballot and slot.
  */
 bool cman_paxos_accepted_value_is_decided(const struct cman_paxos *paxos, u64 ballot, u64 slot)
 {

@@ -44,7 +44,7 @@ struct cman_leader {
 	bool proposing;		/* @value has been proposed and is not decided yet */
 	u64 ballot;
 	cman_set answered;	/* acceptors that replied in the current phase */
-	/* highest accepted ballot that a promise reported (safety.rst, P4) */
+	/* highest accepted ballot in any PROMISE (safety.rst, P4) */
 	u64 best;
 	u64 decided;		/* last slot decided under @ballot; 0 if none */
 	u32 ballot_nr;		/* highest ballot number seen */

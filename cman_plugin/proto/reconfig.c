@@ -19,8 +19,8 @@
 #include "reconfig.h"
 
 /*
- * A forced nodelist skips this many versions, so that it is newer than any nodelist that a
- * powered-off node may have stored.
+ * Forcing a nodelist advances its version by this amount, so that it is newer than any nodelist
+ * that a powered-off node may have stored.
  */
 #define FORCED_VERSION_STEP	0x10000
 
@@ -92,7 +92,7 @@ static bool is_valid_next_nodelist(const struct cman_sm *sm, const struct cman_n
 	       !(dropped & (sm->members | sm->eligible));
 }
 
-static void nodelist_leave_joint_config(struct cman_nodelist *nodes, u64 version)
+static void nodelist_finalize_joint_config(struct cman_nodelist *nodes, u64 version)
 {
 	u32 i;
 
@@ -222,7 +222,10 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	return 0;
 }
 
-/* True if this node has had time to discover its live peers since its start or last pause. */
+/*
+ * True if this node has had time to discover its live peers since it began discovery, lost quorum
+ * or was last paused.
+ */
 static bool discovery_time_has_elapsed(const struct cman_sm *sm)
 {
 	u64 since_ms = sm->role == CMAN_ROLE_MEMBER ? sm->quorate.last_ms :
@@ -232,7 +235,10 @@ static bool discovery_time_has_elapsed(const struct cman_sm *sm)
 	return sm->now - since_ms >= cman_formation_wait_ms(sm);
 }
 
-/* Return the nodes that must be running when @next is forced. The rest are assumed to be off. */
+/*
+ * Return the nodes that must be running for nodelist @next to be forced. All other nodes are
+ * assumed to be powered off.
+ */
 static cman_set nodes_required_to_be_running(const struct cman_sm *sm,
 					     const struct cman_nodelist *next, cman_set live)
 {
@@ -314,7 +320,9 @@ bool cman_nodelist_is_within_size_limit(struct cman_sm *sm, const struct cman_no
 	u32 nr = cman_set_weight(sm->all | cman_configured_nodes(nodes));
 	u32 max_len = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr),
 			    CMAN_NODELIST_MAX);
-	/* Reserve space for the joint nodelist: an extra byte per node and a longer version. */
+	/*
+	 * Leave room for the joint form, which needs one more byte per node and a longer version.
+	 */
 	struct cman_writer w = { .p = sm->buf, .max = max_len - nodes->nr - sizeof(u64) };
 
 	cman_nodelist_encode(&w, nodes);
@@ -334,7 +342,7 @@ const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
 		return NULL;
 	}
 	*next = *requested;
-	nodelist_leave_joint_config(next, 2);
+	nodelist_finalize_joint_config(next, 2);
 	carry_over_outdated_flags(sm, next);
 	save_votes_before_forced_quorum(sm, next);
 	next->origin = cman_initial_nodelist_digest(sm);
@@ -391,7 +399,7 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 		reconfig_send_nodelist(sm, index, CMAN_MSG_NODELIST, own);
 }
 
-static bool joint_nodelist_is_successor(const struct cman_nodelist *joint,
+static bool joint_nodelist_derives_from(const struct cman_nodelist *joint,
 					const struct cman_nodelist *own)
 {
 	u32 i;
@@ -417,8 +425,8 @@ static bool nodelist_is_adding_node(const struct cman_nodelist *nodes)
 }
 
 /*
- * Return true if the forced nodelist @next derives from a nodelist that lacks a change that our
- * nodelist contains. Comparing versions is not enough, because two different joint nodelists can
+ * Return true if the forced nodelist @next is based on an older nodelist than ours, and so lacks
+ * one of our changes. Comparing versions is not enough, because two different joint nodelists can
  * have the same version. Quorum is never forced while a node is being added, so @next cannot derive
  * from our nodelist if ours is a joint nodelist that adds a node.
  */
@@ -434,10 +442,10 @@ static bool forced_nodelist_has_older_base(const struct cman_sm *sm,
 }
 
 /*
- * A member treats a joint nodelist as a change request even if the sender is not a member. The
- * sender may have stored that nodelist just before a power failure, and the cluster may then have
- * formed without the sender. A stored version is never rolled back, so the cluster completes the
- * change.
+ * Handle a received nodelist. A member treats a joint nodelist as a change request even if the
+ * sender is not a member. The sender may have stored that nodelist just before a power failure, and
+ * the cluster may then have formed without the sender. A stored version is never rolled back, so
+ * the cluster completes the change.
  */
 enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg,
 					   const struct cman_nodelist **adopt)
@@ -473,7 +481,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 	}
 	if (sm->role != CMAN_ROLE_MEMBER || (is_valid_next_nodelist(sm, next) && next->forced))
 		*adopt = next;
-	else if (is_valid_next_nodelist(sm, next) && joint_nodelist_is_successor(next, own))
+	else if (is_valid_next_nodelist(sm, next) && joint_nodelist_derives_from(next, own))
 		reconfig_record_request(sm, next);
 	else
 		return CMAN_DROP_STATE;
@@ -491,7 +499,7 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 		if (!nodelist_is_stored_by_majority(sm))
 			return NULL;
 		reconfig->scratch = *own;
-		nodelist_leave_joint_config(&reconfig->scratch, own->version + 1);
+		nodelist_finalize_joint_config(&reconfig->scratch, own->version + 1);
 		return &reconfig->scratch;
 	}
 	if (sm->now >= reconfig->until_ms || reconfig->requested.version != own->version + 1 ||

@@ -17,10 +17,10 @@ static bool member_is_replaced_by_restart(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Forget which nodes had all their incarnations fenced, because those nodes may have rebooted and
- * joined another partition.
+ * Invalidate the pending and completed fences that cover all incarnations of a node, because the
+ * fenced nodes may have rebooted and joined another partition.
  */
-static void forget_fences_of_all_incarnations(struct cman_sm *sm)
+static void invalidate_all_incarnation_fences(struct cman_sm *sm)
 {
 	u32 i;
 
@@ -41,13 +41,13 @@ static void reset_prequorum_fences(struct cman_sm *sm)
 			fence->retry_ms = sm->now + 2 * cman_failure_timeout_ms(sm);
 		fence->cookie = 0;
 	}
-	forget_fences_of_all_incarnations(sm);
+	invalidate_all_incarnation_fences(sm);
 	/* Remember which unreachable members were fenced, because the next view must list them. */
 	sm->recover.fenced &= sm->recover.ended;
 	sm->recover.base = 0;
 }
 
-static bool fence_all_incarnations_was_requested(const struct cman_sm *sm)
+static bool has_all_incarnation_fence(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -68,7 +68,7 @@ static bool fence_all_incarnations_was_requested(const struct cman_sm *sm)
 static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silent)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set present = (sm->members & ~silent) | cman_joiners_promised_to_this_node(sm);
+	cman_set present = (sm->members & ~silent) | cman_joiners_last_answered_this_node(sm);
 
 	if (sm->config.two_node) {
 		recover->base = sm->all;
@@ -76,13 +76,13 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
 	}
 	recover->base &= present;
 	if (!cman_has_enough_votes(sm, recover->base))
-		forget_fences_of_all_incarnations(sm);
+		invalidate_all_incarnation_fences(sm);
 	/*
 	 * A fence of all incarnations of a node stays valid only while a majority of the votes is
 	 * held by nodes that have been present since the fence request. So add no nodes to
 	 * recover.base once such a fence is pending or complete.
 	 */
-	if (!fence_all_incarnations_was_requested(sm))
+	if (!has_all_incarnation_fence(sm))
 		recover->base = present;
 	if (!cman_has_enough_votes(sm, recover->base))
 		recover->base = 0;
@@ -112,10 +112,13 @@ static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 		return 0;
 	recover->ended |= newly_ended;
 	recover->ended_ms = sm->now;
-	/* Restart any proposal in progress, because it carries the old value of recover.ended. */
+	/*
+	 * Restart any proposal in progress, because its list of fenced or restarted acceptors
+	 * (recover.ended) is now out of date.
+	 */
 	if (sm->paxos.leader.proposing)
 		cman_paxos_step_down(&sm->paxos);
-	forget_fences_of_all_incarnations(sm);
+	invalidate_all_incarnation_fences(sm);
 	return sm->all;
 }
 

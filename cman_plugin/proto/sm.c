@@ -174,7 +174,7 @@ static void sm_install_view(struct cman_sm *sm)
 	if (cman_is_member(sm, sm->self, sm->incarnation))
 		sm_publish_view(sm);
 	else
-		cman_leave_after_removal_from_view(sm);
+		cman_leave_handle_own_removal(sm);
 }
 
 /* Apply the decision for the next slot, which is a batch of messages or a view. */
@@ -291,7 +291,7 @@ static enum cman_drop sm_recv_paxos(struct cman_sm *sm,
 
 	if (cman_accept_implies_prev_decision(sm, from, msg))
 		sm_learn_value(sm, acceptor->value, acceptor->len);
-	if (cman_msg_implies_sender_learned_slot(sm, from, msg))
+	if (cman_msg_proves_prev_slots_learned(sm, from, msg))
 		cman_detect_set_learned_slot(sm, from->index, msg->slot - 1);
 	drop = cman_consensus_recv(sm, from, msg);
 	if (!drop && cman_can_deliver_before_decide(sm, from, msg))
@@ -542,7 +542,10 @@ static void sm_update_quorate(struct cman_sm *sm)
 		cman_update_quorum_state(sm);
 }
 
-/* Propose and apply as many decisions as possible. @start_slot is the slot before this event. */
+/*
+ * Propose and apply as many decisions as possible. @start_slot is the last Paxos slot that was
+ * decided before the current event.
+ */
 static void sm_propose_and_decide(struct cman_sm *sm, u64 start_slot)
 {
 	struct cman_msg decision;

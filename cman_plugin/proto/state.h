@@ -23,7 +23,7 @@ struct cman_from {
 	bool member;		/* the sender's incarnation is in the local view */
 };
 
-/* One incarnation of a peer. Most fields come from the peer's last HELLO (struct cman_msg). */
+/* State of one incarnation of a peer. Most fields come from its last HELLO (struct cman_msg). */
 struct cman_track {
 	u64 incarnation;	/* 0 if unused */
 	u64 last_rx_ms;		/* time of the last HELLO */
@@ -52,7 +52,7 @@ struct cman_track {
 struct cman_peer {
 	struct cman_track member;	/* the peer's incarnation that is in the view */
 	struct cman_track other;	/* the peer's latest incarnation outside the view */
-	/* time of the last HELLO from the incarnation that previously occupied @other */
+	/* time of the last HELLO from the incarnation that @other tracked before the current one */
 	u64 prev_other_rx_ms;
 	u64 failed_since_ms;	/* when the member was declared dead or chosen for eviction */
 	bool failure_logged;
@@ -112,7 +112,7 @@ struct cman_joiner {
 	u64 admit_cookie;	/* ID of the pending vcs_may_join() query; 0 if none */
 	bool admitted;		/* the core allows this node to join */
 	bool blocked;		/* the core does not allow this node to join yet */
-	bool prev_fenced;	/* the admission query reported the old incarnations as fenced */
+	bool prev_fenced;	/* the join query told the core that old incarnations are fenced */
 	u64 admit_ms;		/* when the core replied to the admission query */
 	u64 next_query_ms;	/* earliest time for the next admission query */
 	u64 query_slot;		/* paxos.slot at the time of the admission query */
@@ -124,16 +124,19 @@ struct cman_joiner {
 
 struct cman_admit {
 	struct cman_joiner joiners[CMAN_NODES_MAX];
-	/* the sender of the current JOIN if another coordinator may have admitted that node */
+	/*
+	 * The sender of the JOIN being handled, if another coordinator may have admitted it;
+	 * otherwise empty.
+	 */
 	cman_set unbound;
 };
 
-/* A fence requested without quorum. No view may omit the target until the fence has succeeded. */
+/* A fence requested without quorum. Its target stays in the view until the fence has succeeded. */
 struct cman_prequorum_fence {
 	u64 incarnation;	/* incarnation to fence; 0 means all previous incarnations */
 	u64 cookie;		/* cookie of the pending request; 0 if none */
 	u64 retry_ms;
-	bool covers_all;	/* on success, add the target to recover.fenced_all */
+	bool covers_all;	/* the fence covers all incarnations of the target */
 };
 
 /* State for recovery from the loss of a majority; see also struct cman_vote_count. */
@@ -153,7 +156,7 @@ struct cman_consensus {
 	u64 started_ms;		/* when the current ballot or proposal started */
 	/* members listed as fenced or restarted in proposals that we accepted */
 	cman_set ended;
-	cman_set unnotified;	/* members that get a deferred DECIDE when this event ends */
+	cman_set unnotified;	/* members whose DECIDE is deferred until this event ends */
 };
 
 struct cman_submit {
@@ -205,7 +208,7 @@ struct cman_joining {
 	u64 cluster_rx_ms;	/* time of the last HELLO from a member of any cluster */
 	u64 since_ms;		/* when the current join attempt started */
 	bool no_reply;		/* our JOINs went unanswered, which allows forming a new cluster */
-	cman_set met;		/* peers seen with our nodelist version or an older one */
+	cman_set met;		/* peers whose HELLO showed a nodelist no newer than ours */
 	bool survivor;		/* this incarnation was running when quorum was forced */
 	u64 bound;		/* nonce of the last challenge that this node responded to, or 0 */
 	u32 nr_responses;	/* number of challenges that this node responded to or abandoned */
@@ -243,7 +246,7 @@ struct cman_bootstrap {
 };
 
 struct cman_reconfig {
-	u64 stored;		/* version of the nodelist on disk, plus 1; 0 if unknown */
+	u64 stored;		/* 1 + version of the nodelist on disk; 0 if unknown */
 	u64 removed_in;		/* highest nodelist version in any removal notice received */
 	/* deleted nodes to which we have sent our nodelist since @answered_ms */
 	cman_set answered;
@@ -263,7 +266,7 @@ struct cman_sm {
 	cman_set all;		/* all nodes in the nodelist, except tombstones */
 	cman_set eligible;	/* nodes in @all that may become members */
 
-	/* The event being processed. */
+	/* Data of the event being processed. */
 	u64 now;
 	u64 random;
 	bool busy;
@@ -277,7 +280,7 @@ struct cman_sm {
 	u32 paused_ms;
 	u64 progress_age_ms;		/* time since processes last ran, minus @paused_ms */
 	u64 cookie;			/* last ID issued for a fence request or join query */
-	u64 learn_request_ms;		/* when this node last asked for missed decisions */
+	u64 learn_request_ms;		/* when this node last requested missed decisions */
 
 	/* The current view, maintained by members.c. */
 	struct cman_state state;

@@ -423,7 +423,9 @@ void cman_format_log_entry(const struct cman_config *config,
 	text[used] = '\0';
 }
 
-/* True if entries of type @code have a ballot in log.b. Repeat counting ignores the ballot. */
+/*
+ * True if log entries with @code have a ballot in log.b, which is ignored when detecting repeats.
+ */
 static bool log_code_has_ballot(enum cman_log_code code)
 {
 	return code == CMAN_LOG_PREPARE || code == CMAN_LOG_RECOVERED ||

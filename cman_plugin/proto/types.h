@@ -100,7 +100,7 @@ enum cman_option {
 	CMAN_OPT_TWO_NODE,
 	CMAN_OPT_WAIT_FOR_ALL,
 	CMAN_OPT_REBOOT_FENCES,
-	/* Reasons other than options: */
+	/* The remaining values are refusal reasons, not options: */
 	CMAN_OPT_NODEID_IN_USE,		/* another running node has this node ID */
 	CMAN_OPT_INCARNATION_ENDED,	/* the node must rejoin as a new incarnation */
 	CMAN_OPT_COUNT
@@ -206,7 +206,7 @@ enum cman_form_wait {
 	CMAN_FORM_ALL,		/* all nodes are required */
 	CMAN_FORM_LATE,		/* waiting up to join_wait for absent nodes */
 	CMAN_FORM_SINGLE_NODE,	/* no peers are configured; join_wait has not expired yet */
-	CMAN_FORM_DUPLICATE,	/* another incarnation with our node ID is alive */
+	CMAN_FORM_DUPLICATE,	/* another running host uses our node ID */
 	CMAN_FORM_PARTITIONED,	/* all nodes are present, but some cannot reach each other */
 	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
 	CMAN_FORM_NO_REPLY,	/* a cluster exists but does not reply */
@@ -364,7 +364,7 @@ struct cman_action {
 		struct {
 			enum cman_option option;
 			u32 by;		/* ID of the refusing node */
-			u64 timing;	/* that node's timing; see cman_pack_heartbeat_options() */
+			u64 timing;	/* packed heartbeat options of node @by */
 		} refused;
 		struct cman_wait_status wait;
 		struct {
@@ -398,11 +398,11 @@ enum cman_drop {
 	CMAN_DROP_STALE,	/* an old generation, ballot or incarnation */
 	CMAN_DROP_STATE,	/* the message is unexpected in this node's current state */
 	CMAN_DROP_OPTIONS,	/* the sender's options do not match */
-	/* Detected by cman_packet_header_decode(): */
+	/* Drop reasons that cman_packet_header_decode() returns: */
 	CMAN_DROP_MAGIC,
 	CMAN_DROP_VERSION,
 	CMAN_DROP_CLUSTER,
-	/* Detected by the caller: */
+	/* Drop reasons that the state machine's caller detects: */
 	CMAN_DROP_AUTH,
 	CMAN_DROP_REPLAY,
 	CMAN_DROP_MEMORY,

@@ -3,7 +3,10 @@
 #include "cursor.h"
 #include "value.h"
 
-/* A batch is a type and a count, followed by each message's node ID, seq, length and data. */
+/*
+ * An encoded batch has a header (value type and message count), followed by each message's node ID,
+ * sequence number, length and data.
+ */
 #define BATCH_HDR_LEN 3
 #define MSG_HDR_LEN 14
 

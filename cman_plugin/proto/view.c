@@ -146,7 +146,10 @@ static void add_departed_member(struct cman_sm *sm, u32 index)
 	departed->reason = departure_reason(sm, index);
 }
 
-/* List node @index as a former member in the next view if it @departs now or left earlier. */
+/*
+ * List node @index as a former member in the next view, if the node is leaving in this view change
+ * (@departs) or left earlier.
+ */
 static void add_former_member(struct cman_sm *sm, u32 index, bool departs)
 {
 	struct cman_former_member *former = &sm->next.former[sm->next.nr_former];

@@ -240,10 +240,10 @@ static void duplicate_triggers_probe_if_link_down_test(struct kunit *test)
 	union cman_addr from = ipv4_addr(OTHER_IP);
 	struct cman_packet packet = { .from = &from, .outer = { .nodeid = 2, .incarnation = 5 } };
 
-	cman_check_dup_packet_source_locked(engine, &packet);
+	cman_remote_recv_duplicate_locked(engine, &packet);
 	KUNIT_EXPECT_EQ(test, tx.to_others, 0);
 	engine->remotes[0].links[0].health.state = VCS_LINK_DOWN;
-	cman_check_dup_packet_source_locked(engine, &packet);
+	cman_remote_recv_duplicate_locked(engine, &packet);
 	KUNIT_EXPECT_EQ(test, tx.to_others, 1);
 }
 

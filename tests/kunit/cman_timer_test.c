@@ -124,7 +124,7 @@ static void deleted_ticker_stops_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, 0, wait_for_completion_timeout(&other.ticked, HZ));
 	cman_ticker_del(&other.ticker);
 	KUNIT_EXPECT_EQ(test, clock.calls, calls);
-	KUNIT_EXPECT_NULL(test, cman_feature_delaying_heartbeats());
+	KUNIT_EXPECT_NULL(test, cman_timer_degraded_reason());
 }
 
 static struct kunit_case cman_timer_cases[] = {

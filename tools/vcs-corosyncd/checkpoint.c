@@ -268,7 +268,7 @@ static void deliver_missing_msgs(struct node *node)
 void node_resume_cluster(struct node *node)
 {
 	bool quorate = node->corosync_quorate && !node->missing_view &&
-		       cman_checkpoint_node_is_quorate(&node->sm);
+		       cman_checkpoint_self_is_quorate(&node->sm);
 
 	if (node->suspended) {
 		node->suspended = false;

@@ -77,7 +77,7 @@ static void resume_cluster_if_ready(struct node *node)
 {
 	if (!node->suspended)
 		return;
-	if ((node->corosync_quorate && cman_checkpoint_node_is_quorate(&node->sm)) ||
+	if ((node->corosync_quorate && cman_checkpoint_self_is_quorate(&node->sm)) ||
 	    cman_checkpoint_view_is_outdated(&node->sm) ||
 	    node->env.now_ms(node->env.arg) >= node->suspended_until_ms)
 		node_resume_cluster(node);

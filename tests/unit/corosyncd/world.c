@@ -134,7 +134,7 @@ static void verify_and_set_quorate(struct vcs_bridge *bridge, bool quorate)
 	 * report quorum.
 	 */
 	assert_true(!quorate || (node->corosync_quorate &&
-				 cman_checkpoint_node_is_quorate(&node->sm) &&
+				 cman_checkpoint_self_is_quorate(&node->sm) &&
 				 bridge->view.generation == node->sm.state.generation));
 	if (quorate != bridge->quorate)
 		bridge->nr_changes++;
