@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Executes the protocol state machine's actions, in order. Most are calls to the user bridge. */
+/*
+ * Executes the actions that the cman state machine outputs, in order. Most actions are calls into
+ * the kernel's userbridge provider ("the bridge").
+ */
 #include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
 #include "../../cman_plugin/proto/quorum.h"
@@ -86,7 +89,7 @@ static void drop_msgs_from_old_views(struct node *node)
 	node->batch_senders = 0;
 }
 
-static const struct sockaddr_storage *lookup_address(struct node *node, u32 nodeid)
+static const struct sockaddr_storage *lookup_node_address(struct node *node, u32 nodeid)
 {
 	struct sockaddr_storage *addr =
 		&node->addrs[cman_node_index(&node->sm.config.nodes, nodeid)];
@@ -128,7 +131,7 @@ static void fill_bridge_view(struct node *node, struct vcs_bridge_view *to,
 			.nodeid = from->members[i].nodeid,
 			.votes = from->members[i].votes,
 			.prev_fenced = from->members[i].flags & VCS_MEMBER_PREV_FENCED,
-			.addr = *lookup_address(node, from->members[i].nodeid),
+			.addr = *lookup_node_address(node, from->members[i].nodeid),
 		};
 	for (i = 0; i < from->nr_departed; i++)
 		departed[i] = (struct vcs_bridge_departed){
@@ -155,8 +158,11 @@ void node_publish_view(struct node *node, const struct cman_view *from)
 	node_log(node, "view %llu: %u members", node->generation, from->nr_members);
 }
 
-/* If @from is this node, dequeue the oldest submit request and return its seq; else return 0. */
-static u64 dequeue_msg_if_local(struct node *node, u32 from)
+/*
+ * If this node sent the message (@from), remove the matching submit request, which is the oldest,
+ * and return its sequence number. Otherwise return 0.
+ */
+static u64 dequeue_submit_if_own_msg(struct node *node, u32 from)
 {
 	u64 seq = node_get_submit_request(node, 0)->seq;
 
@@ -169,7 +175,10 @@ static u64 dequeue_msg_if_local(struct node *node, u32 from)
 	return seq;
 }
 
-/* Queue a decided message for the kernel. @data must stay valid until node_deliver_msgs(). */
+/*
+ * Queue an agreed message for delivery to the kernel. @data is not copied, so it must stay valid
+ * until node_deliver_msgs() has run.
+ */
 void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 {
 	struct vcs_bridge_msg *msg;
@@ -193,7 +202,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 	*msg = (struct vcs_bridge_msg){
 		.generation = node->generation,
 		.position = ++node->position,
-		.seq = dequeue_msg_if_local(node, from),
+		.seq = dequeue_submit_if_own_msg(node, from),
 		.from = from,
 		.data = data,
 		.len = len,
@@ -253,8 +262,8 @@ void node_deliver_msgs(struct node *node)
 }
 
 /*
- * Report a changed quorum state or reason to the kernel. The node is reported as quorate only if
- * both the protocol and corosync are quorate.
+ * Notify the kernel if the quorum state, or the text that explains it, has changed. The node is
+ * reported as quorate only if both the cman protocol and corosync are quorate.
  */
 void node_report_quorum_state(struct node *node)
 {
@@ -279,7 +288,7 @@ void node_report_quorum_state(struct node *node)
 				 "QUORATE");
 }
 
-static void update_protocol_quorum(struct node *node, const struct cman_action *action)
+static void handle_quorate_action(struct node *node, const struct cman_action *action)
 {
 	node->quorate = action->quorate.quorate;
 	cman_format_quorum(&node->sm.config, action, node->reason, sizeof(node->reason));
@@ -328,7 +337,7 @@ void node_fail_join(struct node *node, int err, const char *reason)
 				 "JOIN_FAILED");
 }
 
-static void fail_refused_join(struct node *node, const struct cman_action *action)
+static void report_refused_join_to_kernel(struct node *node, const struct cman_action *action)
 {
 	char reason[VCS_REASON_MAX + 1];
 	int err = cman_format_refusal(action, reason, sizeof(reason));
@@ -427,7 +436,7 @@ static void run_protocol_action(struct node *node, const struct cman_action *act
 		node_queue_msg(node, action->agreed.from, action->agreed.data, action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
-		update_protocol_quorum(node, action);
+		handle_quorate_action(node, action);
 		break;
 	case CMAN_ACT_FENCE:
 		request_fence(node, action);
@@ -445,7 +454,7 @@ static void run_protocol_action(struct node *node, const struct cman_action *act
 		complete_leave(node);
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
-		fail_refused_join(node, action);
+		report_refused_join_to_kernel(node, action);
 		break;
 	case CMAN_ACT_LOG:
 		log_protocol_event(node, action);

@@ -45,7 +45,10 @@ static void encode_checkpoint_header(struct cman_writer *w, const struct node *n
 	cman_put_u64(w, position);
 }
 
-/* Store a checkpoint in the kernel. @position is the position of the last decided message. */
+/*
+ * Save the protocol state in the kernel, for use after a daemon restart. @position is the sequence
+ * number, within the view, of the last decided message.
+ */
 bool node_store_checkpoint(struct node *node, u64 position)
 {
 	struct cman_writer w = { .p = node->checkpoint, .max = sizeof(node->checkpoint) };
@@ -202,7 +205,10 @@ static void load_kernel_snapshot(struct node *node, const struct vcs_bridge_snap
 	node->grace_mismatch_logged = false;
 }
 
-/* Restore the checkpoint. Without a valid one, the Paxos state is lost, so evict this node. */
+/*
+ * Restore the protocol state from the checkpoint. If the checkpoint is invalid, or is missing
+ * although a view exists, the Paxos state is lost, so evict this node.
+ */
 static void restore_state_or_evict(struct node *node, const struct vcs_bridge_snapshot *snapshot)
 {
 	bool restored = snapshot->state && restore_checkpoint(node, snapshot->state,

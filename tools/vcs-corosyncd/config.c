@@ -5,7 +5,7 @@
 #include "../../include/vcs_fnv.h"
 #include "config.h"
 
-#define FILE_MAGIC	0x31747376U	/* "vst1" */
+#define FILE_MAGIC	0x31747376U	/* ASCII "vst1" in little-endian order */
 
 #define FENCE_DELAY_MS	8000
 #define FENCE_DELAY_MAX	60000
@@ -182,7 +182,7 @@ bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelis
 			index = next->nr++;
 		next->node[index] = conf->nodes.node[i];
 	}
-	/* Enable two_node only once all removed nodes are tombstones (gone, no fence pending). */
+	/* Enable two_node only after every removed node has left and needs no fencing. */
 	next->two_node = conf->two_node &&
 			 cman_configured_nodes(next) == cman_nodes_eligible_to_join(next);
 	return true;

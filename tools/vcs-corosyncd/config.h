@@ -77,7 +77,7 @@ bool nodelist_lacks_corosync_nodes(const struct cman_nodelist *nodes,
  */
 bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 			   const struct corosync_conf *conf, cman_set removable);
-/* Modify @next so that it differs from @cur only by the new nodes, which get zero votes. */
+/* Reduce the nodelist change from @cur to @next to just adding the new nodes, with zero votes. */
 void nodelist_keep_only_nonvoting_adds(struct cman_nodelist *next, const struct cman_nodelist *cur);
 bool nodelist_differs(const struct cman_nodelist *next, const struct cman_config *config);
 

@@ -296,7 +296,10 @@ static void log_error_once(struct corosync *corosync, const char *text)
 	corosync->error_logged = true;
 }
 
-/* Report the nodes outside the totem ring as lost, once per ring change or vcs_bridge_claim(). */
+/*
+ * Report the nodes outside the totem ring as lost. This is done only once after each ring change,
+ * and once after each vcs_bridge_claim().
+ */
 static void report_nodes_outside_ring(struct corosync *corosync)
 {
 	if (corosync->ring_reported || !corosync->joined || !corosync->nr_ring ||
@@ -325,8 +328,8 @@ static void on_loopback_message(struct corosync *corosync)
 	node_set_corosync_quorate(corosync->node, corosync->quorate);
 }
 
-static void on_deliver(cpg_handle_t handle, const struct cpg_name *group,
-		       uint32_t nodeid, uint32_t pid, void *msg, size_t len)
+static void on_cpg_deliver(cpg_handle_t handle, const struct cpg_name *group,
+			   uint32_t nodeid, uint32_t pid, void *msg, size_t len)
 {
 	struct corosync *corosync;
 	void *context;
@@ -341,7 +344,7 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *group,
 		node_receive_packet(corosync->node, nodeid, msg, len);
 }
 
-static enum ring_leave_reason map_leave_reason(uint32_t reason)
+static enum ring_leave_reason convert_cpg_leave_reason(uint32_t reason)
 {
 	switch (reason) {
 	case CPG_REASON_PROCDOWN:
@@ -377,7 +380,7 @@ static void on_confchg(cpg_handle_t handle, const struct cpg_name *group,
 	for (i = 0; i < nr_left; i++)
 		departed[i] = (struct ring_departure){
 			.nodeid = left[i].nodeid,
-			.reason = map_leave_reason(left[i].reason),
+			.reason = convert_cpg_leave_reason(left[i].reason),
 		};
 	node_report_peers_lost(corosync->node,
 			       nodes_lost_from_cpg(&corosync->node->sm.config, nodeids, nr_members,
@@ -400,8 +403,8 @@ static void on_totem_confchg(cpg_handle_t handle, struct cpg_ring_id id, uint32_
 	report_nodes_outside_ring(corosync);
 }
 
-static void on_quorum(quorum_handle_t handle, uint32_t quorate,
-		      uint64_t ring_seq, uint32_t nr, uint32_t *nodeids)
+static void on_quorum_change(quorum_handle_t handle, uint32_t quorate,
+			     uint64_t ring_seq, uint32_t nr, uint32_t *nodeids)
 {
 	struct corosync *corosync;
 	const void *context;
@@ -421,7 +424,7 @@ static bool cpg_connect(struct corosync *corosync)
 {
 	cpg_model_v1_data_t model = {
 		.model = CPG_MODEL_V1,
-		.cpg_deliver_fn = on_deliver,
+		.cpg_deliver_fn = on_cpg_deliver,
 		.cpg_confchg_fn = on_confchg,
 		.cpg_totem_confchg_fn = on_totem_confchg,
 		.flags = CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF,
@@ -442,7 +445,7 @@ static bool cpg_connect(struct corosync *corosync)
 
 static bool quorum_connect(struct corosync *corosync)
 {
-	quorum_callbacks_t callbacks = { .quorum_notify_fn = on_quorum };
+	quorum_callbacks_t callbacks = { .quorum_notify_fn = on_quorum_change };
 	uint32_t type;
 
 	if (quorum_initialize(&corosync->quorum, &callbacks, &type) != CS_OK)

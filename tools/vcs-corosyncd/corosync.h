@@ -34,7 +34,7 @@ struct corosync {
 	u32 pid;
 	struct loopback loopback;
 
-	/* The latest ring membership. */
+	/* The node IDs in corosync's current totem ring. */
 	u32 ring[CPG_MEMBERS_MAX];
 	size_t nr_ring;
 	bool ring_reported;	/* the nodes missing from @ring have been reported as lost */
@@ -44,7 +44,10 @@ void corosync_init(struct corosync *corosync, struct node *node,
 		   const char *cluster, void (*log)(const char *text));
 /* Connect to corosync and join or leave the CPG group as needed. Call on every heartbeat. */
 void corosync_tick(struct corosync *corosync);
-/* Call after vcs_bridge_claim(). Discards earlier CPG messages and re-reports lost nodes. */
+/*
+ * Call after vcs_bridge_claim(). Discards the CPG messages that were sent before the claim, and
+ * causes the unreachable nodes to be reported again.
+ */
 void corosync_on_bridge_claimed(struct corosync *corosync);
 void corosync_dispatch_cpg(struct corosync *corosync);
 void corosync_dispatch_quorum(struct corosync *corosync);

@@ -45,8 +45,9 @@ bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms)
 }
 
 /*
- * Return true if the frame is addressed to node @index and @compatible (the result of
- * frame_is_compatible()) is true. HELLO and nodelist packets are for all nodes, compatible or not.
+ * Return true if the node with nodelist index @index should process @frame. HELLO and nodelist
+ * packets are for all nodes. Any other frame must be addressed to the node, and must have passed
+ * frame_is_compatible() (@compatible).
  */
 bool frame_is_for_node(const struct frame *frame, u32 index, bool compatible)
 {

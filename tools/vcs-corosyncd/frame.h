@@ -8,7 +8,7 @@
 
 #include "../../cman_plugin/proto/wire.h"
 
-#define FRAME_MAGIC		0x67637376U	/* "vscg" */
+#define FRAME_MAGIC		0x67637376U	/* ASCII "vscg" in little-endian order */
 #define FRAME_VERSION		4
 #define FRAME_HEADER_LEN	32
 #define FRAME_MAX		(FRAME_HEADER_LEN + CMAN_MSG_MAX)
@@ -40,7 +40,10 @@ bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
  * assign the same index to each node.
  */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms);
-/* Return true if the sender has the initial nodelist digest @origin and the same @grace_ms. */
+/*
+ * Return true if the sender of @frame has the same initial nodelist (whose digest is @origin) and
+ * the same grace period (@grace_ms) as this node.
+ */
 bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms);
 bool frame_is_for_node(const struct frame *frame, u32 index, bool compatible);
 

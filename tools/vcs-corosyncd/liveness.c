@@ -2,7 +2,7 @@
 /* Detects lost nodes (from ring changes) and corosync stalls (our messages stop coming back). */
 #include "liveness.h"
 
-static bool list_contains(u32 nodeid, const u32 *list, size_t nr)
+static bool nodeid_is_in_list(u32 nodeid, const u32 *list, size_t nr)
 {
 	size_t i;
 
@@ -19,7 +19,7 @@ cman_set nodes_outside_ring(const struct cman_config *config, const u32 *ring, s
 
 	cman_for_each(i, cman_configured_nodes(&config->nodes))
 		if (config->nodes.node[i].nodeid != config->nodeid &&
-		    !list_contains(config->nodes.node[i].nodeid, ring, nr))
+		    !nodeid_is_in_list(config->nodes.node[i].nodeid, ring, nr))
 			absent |= cman_bit(i);
 	return absent;
 }
@@ -37,7 +37,7 @@ cman_set nodes_lost_from_cpg(const struct cman_config *config, const u32 *member
 
 		if (index != CMAN_NO_INDEX && departed[n].reason != RING_PROC_DOWN &&
 		    departed[n].nodeid != config->nodeid &&
-		    !list_contains(departed[n].nodeid, members, nr_members))
+		    !nodeid_is_in_list(departed[n].nodeid, members, nr_members))
 			lost |= cman_bit(index);
 	}
 	return lost;

@@ -46,7 +46,7 @@ struct loopback {
 
 /* Reset @lb. Call after joining the CPG group, with no message in flight. */
 void loopback_init(struct loopback *lb, u32 limit);
-/* Treat all messages sent so far, by any node, as stale. */
+/* Mark all CPG messages as stale until the next message that this node sends has come back. */
 void loopback_set_barrier(struct loopback *lb);
 /* Count a looped-back message. Returns true if corosync was stalled and has now recovered. */
 bool loopback_record_receipt(struct loopback *lb);

@@ -153,7 +153,7 @@ static int open_heartbeat_timer(void)
 }
 
 /* Handle the heartbeat timer. Runs one tick, even if the timer has expired several times. */
-static void on_timer(int fd)
+static void on_heartbeat_timer(int fd)
 {
 	static u64 deadline;
 	u64 now = now_ms(), expirations;
@@ -184,7 +184,7 @@ static void main_loop(void)
 		if (fds[FD_CFG].revents)
 			corosync_dispatch_cfg(&corosync);
 		if (fds[FD_TIMER].revents)
-			on_timer(fds[FD_TIMER].fd);
+			on_heartbeat_timer(fds[FD_TIMER].fd);
 		wait_ms = node_flush_messages(&node);
 		fds[FD_BRIDGE].fd = vcs_bridge_fd(node.bridge);
 		fds[FD_CPG].fd = corosync.cpg_fd;

@@ -134,8 +134,8 @@ void node_tick(struct node *node, u32 late_ms)
 
 /* Requests from the kernel */
 
-static void on_join(struct vcs_bridge *bridge, uint64_t seq,
-		    uint64_t incarnation, const char *options, void *arg)
+static void on_join_request(struct vcs_bridge *bridge, uint64_t seq,
+			    uint64_t incarnation, const char *options, void *arg)
 {
 	struct node *node = arg;
 
@@ -151,7 +151,8 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 		node_log(node, "waiting for corosync before joining");
 }
 
-static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg)
+static void on_leave_request(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how,
+			     void *arg)
 {
 	struct cman_event event = { .type = CMAN_EV_LEAVE };
 	struct node *node = arg;
@@ -182,8 +183,8 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 	node_check_bridge_result(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
-static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
-		      uint64_t generation, const void *data, size_t len, void *arg)
+static void on_submit_request(struct vcs_bridge *bridge, uint64_t seq,
+			      uint64_t generation, const void *data, size_t len, void *arg)
 {
 	struct node *node = arg;
 	struct node_submit *submit;
@@ -220,8 +221,8 @@ static void on_fence_result(struct vcs_bridge *bridge, uint64_t seq,
 
 const struct vcs_bridge_ops node_ops = {
 	.size = sizeof(node_ops),
-	.join = on_join,
-	.leave = on_leave,
-	.submit = on_submit,
+	.join = on_join_request,
+	.leave = on_leave_request,
+	.submit = on_submit_request,
 	.fenced = on_fence_result,
 };

@@ -18,7 +18,10 @@
 #undef vcs_member
 #include "config.h"
 
-/* Twice the kernel's limit on submit requests, as requests from an old view may still be queued. */
+/*
+ * Capacity of the submit queue. This is twice the kernel's limit on pending submit requests,
+ * because requests from the previous view may still be queued.
+ */
 #define NODE_SUBMITS_MAX	64
 #define NODE_DEFERRED_MAX	64
 #define NODE_LINE_MAX		320
@@ -37,7 +40,10 @@ struct node_env {
 	void (*address)(void *arg, u32 nodeid, struct sockaddr_storage *addr);
 	/* Read the nodelist file. Returns its length or a negative errno. */
 	int (*load)(void *arg, u8 *data, size_t max);
-	/* save() starts writing the nodelist file. saved() returns -EINPROGRESS, 0 or -errno. */
+	/*
+	 * save() starts writing the nodelist file in the background. saved() returns the result of
+	 * that write: 0, a negative errno, or -EINPROGRESS.
+	 */
 	void (*save)(void *arg, const u8 *data, size_t len);
 	int (*saved)(void *arg);
 	const char *file;	/* path of the nodelist file, for log messages */
@@ -83,7 +89,7 @@ struct nodelist_sync {
 		u64 until_ms;
 	} targets[CMAN_NODES_MAX];
 	cman_set quorate;	/* nodes whose last HELLO reported quorum */
-	/* time at which a persistent nodelist mismatch fails the join; 0 if there is no mismatch */
+	/* the join fails if a nodelist mismatch lasts until this time; 0 if there is no mismatch */
 	u64 refuse_ms;
 };
 
@@ -94,7 +100,7 @@ struct node {
 	bool error_logged;	/* a failure of vcs_bridge_claim() was logged */
 	bool reclaiming;	/* the daemon lost the bridge while this node was in the cluster */
 
-	/* Values from the kernel's CLAIM reply and from its requests. */
+	/* Values that the kernel supplies through vcs_bridge_claim() and in its requests. */
 	u64 incarnation;
 	u32 grace_ms;
 	struct vcs_join_info join_info;
@@ -103,7 +109,7 @@ struct node {
 	u64 leave_seq;		/* seq of the kernel's leave request, or 0 if none */
 	bool closing;		/* this node is leaving; the kernel takes no views or messages */
 
-	/* The daemon's copy of the kernel's state. */
+	/* Local copy of the kernel's cluster state: current view, message position, suspension. */
 	struct vcs_uuid uuid;
 	u64 generation;		/* 0 if there is no view */
 	u64 position;
@@ -118,7 +124,7 @@ struct node {
 	u64 last_loopback_ms;	/* when corosync last looped back one of our messages */
 	u64 may_fence_ms;	/* earliest time at which this node may fence */
 	bool reported_quorate;
-	u64 reported_generation;	/* generation last reported with the quorum state, or 0 */
+	u64 reported_generation;	/* view in which quorum was last reported, or 0 */
 	char reason[VCS_REASON_MAX + 1];
 	char reported_reason[VCS_REASON_MAX + 1];
 
@@ -134,7 +140,10 @@ struct node {
 	struct cman_action last_log;
 	struct cman_view view;
 
-	/* Ring buffer of undelivered submit requests. The oldest @nr_given were passed to @sm. */
+	/*
+	 * Ring buffer of undelivered submit requests. The oldest @nr_given of them have already
+	 * been passed to the state machine.
+	 */
 	struct node_submit submits[NODE_SUBMITS_MAX];
 	u32 first_submit;
 	u32 nr_submits;
@@ -145,7 +154,8 @@ struct node {
 	u32 nr_msgs;
 
 	/*
-	 * The leader waits until @batch_until_ms for messages from @batch_senders, to batch them.
+	 * To batch messages, the leader delays its next proposal until the nodes in @batch_senders
+	 * have sent a message, but no later than @batch_until_ms.
 	 */
 	cman_set batch_senders;
 	u64 batch_until_ms;
@@ -162,7 +172,7 @@ struct node {
 	u8 checkpoint[VCS_USERBRIDGE_STATE_MAX];
 };
 
-/* The bridge callbacks. Their argument is the struct node. */
+/* Handlers for the kernel's bridge requests. Each takes the struct node as its @arg. */
 extern const struct vcs_bridge_ops node_ops;
 
 void node_init(struct node *node, const struct node_env *env);

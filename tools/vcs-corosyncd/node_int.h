@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Internal functions that operate on struct node, grouped by source file. A file may call only the
- * functions of the files listed above it.
+ * Declarations shared by the source files that implement struct node. The files are listed from the
+ * lowest layer to the highest, and a file may call only into lower layers.
  */
 #ifndef COROSYNCD_NODE_INT_H
 #define COROSYNCD_NODE_INT_H
@@ -19,7 +19,10 @@ static inline struct node_submit *node_get_submit_request(struct node *node, u32
 /* bridge.c */
 __attribute__((format(printf, 2, 3)))
 void node_log(struct node *node, const char *fmt, ...);
-/* Log the failure @what and give up the bridge. node_tick() then calls vcs_bridge_claim() again. */
+/*
+ * Log that the operation @what has failed, and mark the bridge as unclaimed, so that the next
+ * node_tick() reconnects with vcs_bridge_claim().
+ */
 void node_schedule_bridge_reconnect(struct node *node, const char *what);
 /* Check the result @ret of a bridge call. Returns false if the daemon has lost the bridge. */
 bool node_check_bridge_result(struct node *node, int ret, const char *what);

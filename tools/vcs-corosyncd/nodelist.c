@@ -23,7 +23,7 @@
 
 /* Log a nodelist status message, unless it is identical to the previous status message. */
 __attribute__((format(printf, 2, 3)))
-static void node_log_status(struct node *node, const char *fmt, ...)
+static void log_nodelist_status(struct node *node, const char *fmt, ...)
 {
 	char text[sizeof(node->last_status)];
 	va_list args;
@@ -72,8 +72,8 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 		return fail_join_on_file_error(node, -EINVAL, "the local node ID is not listed");
 	node_init_state_machine(node, config);
 	/*
-	 * The last write of the nodelist file may not have reached the disk. So report only
-	 * config_version 0 as stored (@stored holds the version plus 1).
+	 * The last write of the nodelist file may not have reached the disk, so do not claim that
+	 * the loaded version is stored. The value 1 means that config_version 0 is stored.
 	 */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,
@@ -152,8 +152,9 @@ static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_
 	if ((node->sync.quorate & nodeid_bit(node, nodeid)) ||
 	    !nodelist_lacks_corosync_nodes(nodes, &node->sync.conf))
 		return true;
-	node_log_status(node, "the nodelist of node %u lacks nodes from corosync.conf: %s", nodeid,
-			"run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster");
+	log_nodelist_status(node, "the nodelist of node %u lacks nodes from corosync.conf: %s",
+			    nodeid,
+			    "run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster");
 	return false;
 }
 
@@ -212,7 +213,8 @@ static bool offer_nodelist_to_new_node(struct node *node, u32 nodeid)
 	if (nodes->version)
 		send_nodelist(node);
 	/*
-	 * A member drops the packet, because the protocol would otherwise refuse the sender's join.
+	 * If this node is a member, drop the packet: the protocol would refuse the sender's join
+	 * because of the nodelist mismatch.
 	 */
 	return node->sm.role != CMAN_ROLE_MEMBER &&
 	       (cman_nodes_eligible_to_join(nodes) & cman_bit(index));
@@ -247,9 +249,9 @@ static void fail_join_if_mismatch_persists(struct node *node, u32 nodeid)
 static bool reject_grace_period_mismatch(struct node *node, u32 nodeid)
 {
 	if (!node->grace_mismatch_logged)
-		node_log_status(node,
-				"node %u has a different grace= setting; use the same value on all nodes",
-				nodeid);
+		log_nodelist_status(node,
+				    "node %u has a different grace= setting; use the same value on all nodes",
+				    nodeid);
 	node->grace_mismatch_logged = true;
 	return false;
 }
@@ -278,9 +280,9 @@ bool node_check_packet_nodelist(struct node *node, u32 nodeid, const struct fram
 	else if (!member && msg.origin == cman_initial_nodelist_digest(&node->sm))
 		return reject_grace_period_mismatch(node, nodeid);
 	else if (!member && is_new && msg.stored && !msg.version)
-		node_log_status(node,
-				"other nodes have stored a nodelist that differs from corosync.conf: %s",
-				"run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster");
+		log_nodelist_status(node,
+				    "other nodes have stored a nodelist that differs from corosync.conf: %s",
+				    "run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster");
 	return true;
 }
 
@@ -290,7 +292,7 @@ bool node_check_packet_nodelist(struct node *node, u32 nodeid, const struct fram
  * change is proposed only if all members have the same target, so the nodelist cannot oscillate.
  */
 
-/* Log that the nodelist change is waiting for @nodes. Returns false if @nodes is empty. */
+/* If @nodes is not empty, log that the nodelist change is waiting for them, and return true. */
 static bool log_if_change_is_blocked(struct node *node, cman_set nodes, const char *what)
 {
 	char set[128];
@@ -298,7 +300,7 @@ static bool log_if_change_is_blocked(struct node *node, cman_set nodes, const ch
 	if (!nodes)
 		return false;
 	cman_format_node_ids(&node->sm.config, nodes, set, sizeof(set));
-	node_log_status(node, "nodelist change is waiting for node %s %s", set, what);
+	log_nodelist_status(node, "nodelist change is waiting for node %s %s", set, what);
 	return true;
 }
 
@@ -328,8 +330,8 @@ void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame 
 	digest = get_unaligned_le64(frame->data + 1);
 	if (list->refuse_ms && !node->sm.reconfig.stored && digest == conf_digest(&list->conf)) {
 		list->refuse_ms = now + 2 * PERIOD_MS;
-		node_log_status(node,
-				"waiting to be added to the nodelist; check the vcs-corosyncd log on a member");
+		log_nodelist_status(node,
+				    "waiting to be added to the nodelist; check the vcs-corosyncd log on a member");
 	}
 	if (index == CMAN_NO_INDEX ||
 	    cman_member_incarnation(&node->sm, nodeid) != frame->incarnation)
@@ -394,8 +396,8 @@ static void log_proposal_result(struct node *node, int err)
 	const struct cman_sm *sm = &node->sm;
 
 	if (!err)
-		node_log_status(node, "proposing nodelist version %llu to match corosync.conf",
-				(sm->config.nodes.version | 1) + 1);
+		log_nodelist_status(node, "proposing nodelist version %llu to match corosync.conf",
+				    (sm->config.nodes.version | 1) + 1);
 	else if (err == -EPROTONOSUPPORT)
 		log_if_change_is_blocked(node, members_lacking_version(sm, 0),
 					 "to store the nodelist: check that node's disk and VCS version");
@@ -404,18 +406,18 @@ static void log_proposal_result(struct node *node, int err)
 					 members_lacking_version(sm, sm->config.nodes.version),
 					 "to store the nodelist");
 	else if (err == -ENOLINK && sm->config.two_node && cman_set_weight(sm->members) == 1)
-		node_log_status(node, "nodelist change is waiting for the second node; %s",
-				"if that node is permanently gone, see FILES in vcs-corosyncd(8)");
+		log_nodelist_status(node, "nodelist change is waiting for the second node; %s",
+				    "if that node is permanently gone, see FILES in vcs-corosyncd(8)");
 	else if (err == -ENOLINK)
-		node_log_status(node, "nodelist change is waiting for more nodes to join: %s",
-				"the members are not a majority of corosync's nodelist");
+		log_nodelist_status(node, "nodelist change is waiting for more nodes to join: %s",
+				    "the members are not a majority of corosync's nodelist");
 	else
-		node_log_status(node, "cannot apply corosync's nodelist: %s",
-				"check quorum_votes and two_node in corosync.conf");
+		log_nodelist_status(node, "cannot apply corosync's nodelist: %s",
+				    "check quorum_votes and two_node in corosync.conf");
 }
 
 /* Propose the next nodelist. Called once all members have the same nodelist in corosync.conf. */
-static void start_nodelist_change(struct node *node)
+static void propose_next_nodelist(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
 	struct cman_nodelist next;
@@ -453,26 +455,26 @@ static bool nodelist_needs_change(struct node *node)
 	char reason[CONFIG_ERROR_MAX];
 
 	if (!conf_check(&node->sync.conf, reason))
-		node_log_status(node, "keeping the current nodelist: %s", reason);
+		log_nodelist_status(node, "keeping the current nodelist: %s", reason);
 	else if (!nodelist_compute_next(&next, &config->nodes, &node->sync.conf, node->sm.all))
-		node_log_status(node,
-				"keeping the current nodelist: a cluster can use at most %u node IDs %s",
-				CMAN_NODES_MAX, "over its lifetime");
+		log_nodelist_status(node,
+				    "keeping the current nodelist: a cluster can use at most %u node IDs %s",
+				    CMAN_NODES_MAX, "over its lifetime");
 	else if (cman_is_joint_config(&config->nodes) || nodelist_differs(&next, config))
 		return true;
 	else if (node->last_status[0])
-		node_log_status(node, "nodelist version %llu matches corosync.conf",
-				config->nodes.version);
+		log_nodelist_status(node, "nodelist version %llu matches corosync.conf",
+				    config->nodes.version);
 	return false;
 }
 
-static void try_nodelist_change(struct node *node)
+static void change_nodelist_if_ready(struct node *node)
 {
 	const char *conf_wait = WAIT_FOR_SAME_CONF;
 	const struct cman_sm *sm = &node->sm;
 
 	if (!sm->quorate.is_quorate)
-		node_log_status(node, "nodelist change is waiting for quorum");
+		log_nodelist_status(node, "nodelist change is waiting for quorum");
 	else if (cman_is_joint_config(&sm->config.nodes))
 		log_if_change_is_blocked(node,
 					 members_lacking_version(sm, sm->config.nodes.version),
@@ -480,7 +482,7 @@ static void try_nodelist_change(struct node *node)
 	else if (!node->save.done)
 		log_if_change_is_blocked(node, cman_self_bit(sm), "to store the nodelist");
 	else if (!log_if_change_is_blocked(node, members_with_different_conf(node), conf_wait))
-		start_nodelist_change(node);
+		propose_next_nodelist(node);
 }
 
 /* Start or continue changing the nodelist to match corosync.conf. Called on every heartbeat. */
@@ -503,5 +505,5 @@ void node_sync_nodelist(struct node *node)
 	if (node->suspended || now < list->next_ms)
 		return;
 	list->next_ms = now + PERIOD_MS;
-	try_nodelist_change(node);
+	change_nodelist_if_ready(node);
 }

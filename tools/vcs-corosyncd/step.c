@@ -5,7 +5,10 @@
 /* Corosync is presumed stalled if none of our own messages has come back for this long. */
 #define LOOPBACK_TIMEOUT_MS	(HEARTBEAT_MS * 5)
 
-/* Return the message position that the kernel will have reached once node->actions have run. */
+/*
+ * Return how many messages of the current view the kernel will have received once node->actions
+ * have run.
+ */
 static u64 msg_position_after_actions(const struct node *node)
 {
 	u64 position = node->missing_view ? 0 : node->position + node->nr_missing_msgs;
@@ -47,7 +50,10 @@ void node_on_loopback(struct node *node)
 	node->last_loopback_ms = now;
 }
 
-/* Process one event. Returns the protocol's result for events such as CMAN_EV_SUBMIT. */
+/*
+ * Pass @event to the state machine, store a checkpoint if needed, and run the resulting actions.
+ * Returns the state machine's result, e.g. an error if it refuses a CMAN_EV_SUBMIT.
+ */
 static int run_protocol_step(struct node *node, struct cman_event *event)
 {
 	struct cman_checkpoint_mark mark;
@@ -111,7 +117,7 @@ int node_process_event(struct node *node, struct cman_event *event)
 }
 
 /* Submit the kernel's queued messages to the protocol, until the protocol refuses a message. */
-static void submit_msgs(struct node *node)
+static void submit_queued_msgs(struct node *node)
 {
 	const struct node_submit *submit;
 	struct cman_event event = { .type = CMAN_EV_SUBMIT };
@@ -147,7 +153,7 @@ int node_flush_messages(struct node *node)
 	/* Submit again after each decision, because the protocol may then accept more messages. */
 	do {
 		slot = node->sm.paxos.slot;
-		submit_msgs(node);
+		submit_queued_msgs(node);
 		run_event_then_deferred_events(node, &event, false);
 	} while (node->phase == NODE_ACTIVE && node->sm.paxos.slot != slot);
 	node_send_buffered_packet(node);

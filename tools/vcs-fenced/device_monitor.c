@@ -27,7 +27,7 @@
 
 #define TICK_MS		1000
 #define INTERVAL_MS	60000
-/* Time for packets that were sent before a power loss to arrive. */
+/* Delay before capturing packets, so that those sent before a power loss are not counted. */
 #define IN_FLIGHT_MS	500
 
 struct member {
@@ -47,7 +47,7 @@ static struct {
 	struct member *members;	/* all members except the local node */
 	size_t nr_members;
 	uint64_t last_check_ms;
-	/* The check in progress, valid if @target is set: */
+	/* The fields below describe the running device check, and are valid if @target is set. */
 	struct member member;
 	struct target *target;
 	const struct device *device;
@@ -208,7 +208,7 @@ static void start_packet_capture(struct watch *timer)
  * ("off"). If "monitor" also exits with 2, this agent uses exit code 2 for errors, so the "off"
  * status is ignored.
  */
-static void monitor_action_done(void *arg, const struct agent_result *result)
+static void on_agent_monitor_result(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
@@ -234,7 +234,7 @@ static void first_power_status_query_done(void *arg, const struct agent_result *
 	(void)arg;
 	monitor.agent = NULL;
 	if (fence_result_from_status(result) == VCS_FENCE_SUCCESS)
-		start_agent_on_device("monitor", monitor_action_done);
+		start_agent_on_device("monitor", on_agent_monitor_result);
 	else
 		check_next_device();
 }
@@ -254,7 +254,10 @@ static void check_next_device(void)
 	monitor.target = NULL;
 }
 
-/* Clears the "declared off" flag of @member, unless @member is suspected to have failed. */
+/*
+ * A live member is not powered off, so delete any record that an administrator has declared it off.
+ * Keep the record if @member is suspected to have failed.
+ */
 static void clear_declared_off_if_alive(const struct member *member)
 {
 	char state[16];
@@ -287,14 +290,14 @@ static struct member *least_recently_checked_member(void)
 	return best;
 }
 
-static void on_tick(struct watch *tick)
+static void on_device_monitor_tick(struct watch *tick)
 {
 	bool interval_elapsed = now_ms() - monitor.last_check_ms >= INTERVAL_MS;
 	struct member *member;
 	size_t nr_listed, i;
 	uint64_t generations;
 
-	loop_start_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
+	loop_start_timer(monitor.fenced->loop, tick, TICK_MS, on_device_monitor_tick);
 	distrust_share_poll(monitor.fenced);
 	/*
 	 * Do not query a fence device during another check or a fence: some devices accept only one
@@ -323,7 +326,7 @@ static void on_tick(struct watch *tick)
 void device_monitor_start(struct fenced *fenced)
 {
 	monitor.fenced = fenced;
-	loop_start_timer(fenced->loop, &monitor.tick, 0, on_tick);
+	loop_start_timer(fenced->loop, &monitor.tick, 0, on_device_monitor_tick);
 }
 
 void device_monitor_stop(void)

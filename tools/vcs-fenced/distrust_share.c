@@ -31,7 +31,7 @@
 #define CLEARED_SUFFIX	":cleared"
 
 struct announcement {
-	struct watch watch;		/* must be first: dispatch_group() casts it */
+	struct watch watch;		/* must be first: dispatch_listener_events() casts it */
 	struct announcement *next;
 	struct loop *loop;
 	struct vcs_listener *listener;	/* NULL while not joined */
@@ -89,7 +89,7 @@ static void leave_group(struct announcement *announcement)
 	announcement->listener = NULL;
 }
 
-static void dispatch_group(struct watch *watch)
+static void dispatch_listener_events(struct watch *watch)
 {
 	struct announcement *announcement = (struct announcement *)watch;
 
@@ -121,11 +121,11 @@ static void join_group(struct announcement *announcement)
 		return;
 	}
 	loop_watch(announcement->loop, &announcement->watch,
-		   vcs_listener_fd(announcement->listener), dispatch_group);
-	dispatch_group(&announcement->watch);
+		   vcs_listener_fd(announcement->listener), dispatch_listener_events);
+	dispatch_listener_events(&announcement->watch);
 }
 
-static void publish_or_renew_distrust(struct loop *loop, const char *cluster, const char *name)
+static void start_or_extend_announcement(struct loop *loop, const char *cluster, const char *name)
 {
 	struct announcement *announcement;
 
@@ -150,7 +150,7 @@ static void publish_or_renew_distrust(struct loop *loop, const char *cluster, co
 		join_group(announcement);
 }
 
-static void unpublish_expired_distrust(uint64_t expired_by_ms)
+static void remove_expired_announcements(uint64_t expired_by_ms)
 {
 	struct announcement **link = &announcements, *announcement;
 
@@ -178,7 +178,7 @@ static void publish_distrust_record(struct fenced *f, const char *cluster, uint3
 		return;
 	snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s%s", nodeid,
 		 device_address_digest(device), incarnation, cleared ? CLEARED_SUFFIX : "");
-	publish_or_renew_distrust(f->loop, cluster, name);
+	start_or_extend_announcement(f->loop, cluster, name);
 }
 
 void distrust_publish_for_node(struct fenced *f, const char *cluster, uint32_t nodeid)
@@ -251,8 +251,8 @@ static void import_distrust_record(const struct exchange *exchange, uint32_t sen
 	}
 }
 
-static void import_cleared_distrust(const char *cluster, uint32_t sender, uint32_t nodeid,
-				    const struct device *device, const char *incarnation)
+static void import_cleared_record(const char *cluster, uint32_t sender, uint32_t nodeid,
+				  const struct device *device, const char *incarnation)
 {
 	bool was_distrusted = distrust_lookup(cluster, nodeid, device);
 
@@ -288,7 +288,7 @@ static void import_distrust_from_peer(const struct vcs_message *member, void *ar
 		if (strcmp(name + end, CLEARED_SUFFIX))
 			import_distrust_record(exchange, sender, nodeid, device, incarnation);
 		else
-			import_cleared_distrust(cluster, sender, nodeid, device, incarnation);
+			import_cleared_record(cluster, sender, nodeid, device, incarnation);
 	}
 	target_free(target);
 }
@@ -307,7 +307,10 @@ static void publish_distrust_if_fence_pending(const struct vcs_message *fence, v
 					  vcs_message_u32(fence, VCS_A_NODEID));
 }
 
-/* Passes each object of a dump to @callback. Errors are ignored, because the next poll retries. */
+/*
+ * Runs the netlink dump @cmd for the cluster, and calls @callback for each reply. Errors are
+ * ignored, because the next poll repeats the dump.
+ */
 static void dump_cluster_objects(struct exchange *exchange, enum vcs_cmd cmd,
 				 vcs_message_fn callback)
 {
@@ -336,10 +339,10 @@ void distrust_share_poll(struct fenced *f)
 	for (i = 0; i < clusters.gl_pathc; i++)
 		distrust_sync_with_peers(f, strrchr(clusters.gl_pathv[i], '/') + 1);
 	globfree(&clusters);
-	unpublish_expired_distrust(now_ms());
+	remove_expired_announcements(now_ms());
 }
 
 void distrust_share_stop(void)
 {
-	unpublish_expired_distrust(UINT64_MAX);
+	remove_expired_announcements(UINT64_MAX);
 }

@@ -68,7 +68,7 @@ struct fenced {
 	struct watch family_watch;
 	struct fence_op *fence_ops;	/* accepted requests */
 	int nr_fence_ops;
-	bool requests_deferred;	/* requests are waiting for a fence operation to end */
+	bool requests_deferred;	/* a fence request is deferred until an operation ends */
 	struct watch rescan_watch;
 	uint64_t rescan_ms;	/* current rescan backoff; 0 after a successful scan */
 };
@@ -76,7 +76,7 @@ struct fenced {
 /* Starts listening for fence requests. Returns 0, or logs an error and returns -1. */
 int netlink_start(struct fenced *f);
 void netlink_stop(struct fenced *f);
-/* Accepts all pending requests that this daemon is responsible for. */
+/* Queries the kernel for pending fence requests, and accepts those that this daemon serves. */
 void netlink_scan_requests(struct fenced *f);
 /* Handles the queued netlink notifications. */
 void netlink_dispatch(struct fenced *f);
@@ -111,8 +111,8 @@ void distrust_publish_all_records(struct fenced *f);
  */
 void distrust_sync_with_peers(struct fenced *f, const char *cluster);
 /*
- * Call every second. Runs distrust_sync_with_peers() for each cluster, and stops publishing the
- * records whose announcement has expired.
+ * Call every second. Runs distrust_sync_with_peers() for each cluster, and stops publishing each
+ * distrust record whose publication period has ended.
  */
 void distrust_share_poll(struct fenced *f);
 void distrust_share_stop(void);

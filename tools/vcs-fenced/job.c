@@ -38,7 +38,7 @@ struct job {
 	bool timed_out;		/* an agent timed out */
 	bool cancelled;
 	enum vcs_fence_result last_result;	/* result of the last attempt */
-	char text[AGENT_TEXT_MAX + 1];		/* description of the last attempt */
+	char text[AGENT_TEXT_MAX + 1];		/* log text of the last attempt's results */
 	const struct job_ops *ops;
 	void *arg;
 };
@@ -162,7 +162,7 @@ static void job_run_agent(struct job *job, const char *action, agent_done done)
 	job_run_agent_with_timeout(job, action, UINT64_MAX, done);
 }
 
-static void job_begin_delayed_attempt(struct watch *timer);
+static void job_start_attempt_with_delay(struct watch *timer);
 
 /*
  * Finishes a cancelled job without restoring power. Another node may be switching off the same
@@ -195,13 +195,13 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 		job_finish(job, result);
 	} else {
 		job->ops->attempt_failed(job->arg, job->text);
-		loop_start_timer(job->loop, &job->timer, delay, job_begin_delayed_attempt);
+		loop_start_timer(job->loop, &job->timer, delay, job_start_attempt_with_delay);
 	}
 }
 
 /*
- * Moves *@at past storage fence levels if a power-off is required. Returns false if no level is
- * left.
+ * If the request requires a power-off, advances the device index *@at past any levels that only
+ * fence storage. Returns false if no device is left.
  */
 static bool skip_storage_fence_levels(struct job *job, size_t *at)
 {
@@ -231,7 +231,7 @@ static bool job_select_next_device(struct job *job, bool same_level)
 	return true;
 }
 
-static void job_power_on(struct job *job);
+static void job_power_on_target(struct job *job);
 
 static void power_on_done(void *arg, const struct agent_result *run_result)
 {
@@ -247,7 +247,7 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 		job_log_agent_output(job, run_result);
 		job_destroy(job);
 	} else if (job_select_next_device(job, true)) {
-		job_power_on(job);
+		job_power_on_target(job);
 	} else {
 		job_destroy(job);
 	}
@@ -258,7 +258,7 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
  * no such device is left, or if the node must stay off. A failed "on" also ends the job. The "on"
  * action is not retried, because a late "on" could interfere with a new fence of the same node.
  */
-static void job_power_on(struct job *job)
+static void job_power_on_target(struct job *job)
 {
 	const struct device *device;
 
@@ -276,7 +276,7 @@ static void job_power_on(struct job *job)
 }
 
 /* Reports the fence as successful, then restores power on the devices with action=reboot. */
-static void job_complete_level(struct job *job)
+static void job_report_success_and_power_on(struct job *job)
 {
 	const struct device *devices = job->target->devices;
 	unsigned int level = devices[job->cur].level;
@@ -291,7 +291,7 @@ static void job_complete_level(struct job *job)
 		return;
 	}
 	job->cur = first;
-	job_power_on(job);
+	job_power_on_target(job);
 }
 
 static void job_fence_with_current_device(struct job *job);
@@ -310,8 +310,8 @@ static void job_append_distrust_reason(struct job *job)
 	job_append_result_text(job, text);
 }
 
-static void job_continue_after_device(struct job *job, enum vcs_fence_result result,
-				      const struct agent_result *run_result)
+static void job_handle_device_result(struct job *job, enum vcs_fence_result result,
+				     const struct agent_result *run_result)
 {
 	/* The device may have become distrusted while its agent ran (safety.rst, S10). */
 	if (result == VCS_FENCE_SUCCESS && current_device_is_distrusted(job)) {
@@ -325,7 +325,7 @@ static void job_continue_after_device(struct job *job, enum vcs_fence_result res
 		else
 			job_retry_or_finish(job, result);
 	} else if (!job_select_next_device(job, true)) {
-		job_complete_level(job);
+		job_report_success_and_power_on(job);
 	} else if (job->cancelled) {
 		/* Not all devices of this level have run, so the node may still have power. */
 		job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
@@ -343,7 +343,7 @@ static void power_off_check_done(void *arg, const struct agent_result *run_resul
 	job_record_result(job, result, result == VCS_FENCE_SUCCESS ? "verified off:" :
 			  result == VCS_FENCE_FAILED ? "reported success, but is still on:" :
 			  "reported success, but status is unknown:", run_result);
-	job_continue_after_device(job, result, run_result);
+	job_handle_device_result(job, result, run_result);
 }
 
 static void fence_action_done(void *arg, const struct agent_result *run_result)
@@ -365,7 +365,7 @@ static void fence_action_done(void *arg, const struct agent_result *run_result)
 		return;
 	}
 	job_record_result(job, result, target_fence_action(job->target, job->cur), run_result);
-	job_continue_after_device(job, result, run_result);
+	job_handle_device_result(job, result, run_result);
 }
 
 /* Treats a distrusted device as failed, because it may control another host (safety.rst, S10). */
@@ -374,7 +374,7 @@ static void skip_distrusted_device(struct job *job)
 	const struct agent_result not_started = { .end = AGENT_NO_START };
 
 	job_append_distrust_reason(job);
-	job_continue_after_device(job, VCS_FENCE_FAILED, &not_started);
+	job_handle_device_result(job, VCS_FENCE_FAILED, &not_started);
 }
 
 static void job_fence_with_current_device(struct job *job)
@@ -447,7 +447,7 @@ static void job_query_power_during_delay(struct watch *timer)
  * Starts a fence attempt. The fence delay also applies to retries, because the target may still be
  * trying to fence this node.
  */
-static void job_begin_delayed_attempt(struct watch *timer)
+static void job_start_attempt_with_delay(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
@@ -464,7 +464,7 @@ static void job_begin_delayed_attempt(struct watch *timer)
 		job_run_fence_attempt(timer);
 }
 
-static void job_finish_deferred_cancel(struct watch *timer)
+static void on_job_cancel_timer(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
@@ -486,7 +486,7 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 	snprintf(job->text, sizeof(job->text), "cancelled before it started");
 	job->ops = ops;
 	job->arg = arg;
-	loop_start_timer(loop, &job->timer, 0, job_begin_delayed_attempt);
+	loop_start_timer(loop, &job->timer, 0, job_start_attempt_with_delay);
 	return job;
 }
 
@@ -498,7 +498,7 @@ void job_cancel(struct job *job)
 	if (job->agent)
 		agent_kill(job->agent);
 	else
-		loop_start_timer(job->loop, &job->timer, 0, job_finish_deferred_cancel);
+		loop_start_timer(job->loop, &job->timer, 0, on_job_cancel_timer);
 }
 
 void job_abort(struct job *job)

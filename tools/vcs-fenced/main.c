@@ -122,7 +122,8 @@ static void add_test_target(struct test_targets *list, const char *cluster, uint
 }
 
 struct cluster_file {
-	struct ini_file ini;		/* must be first: the callback casts it */
+	/* must be first: the parser callback casts it to this struct */
+	struct ini_file ini;
 	struct test_targets *list;
 	char cluster[VCS_NAME_MAX + 1];
 };
@@ -179,7 +180,7 @@ static void add_test_targets_from_dir(struct test_targets *list)
 }
 
 /* Warns if the [default] device would be unable to fence a node that has no [node N] section. */
-static void warn_if_default_cannot_fence(const struct config *config)
+static void warn_if_default_device_unusable(const struct config *config)
 {
 	struct target *target = config_build_target(config, NULL, 0);
 	struct target *other = config_build_target(config, NULL, UINT32_MAX);
@@ -202,7 +203,7 @@ static int test_devices(const char *path, const struct config *config, const cha
 	add_test_targets_from_dir(&list);
 	fence_query_devices(list.targets, list.nr, print_device_status, &list);
 	if (!node)
-		warn_if_default_cannot_fence(config);
+		warn_if_default_device_unusable(config);
 	if (!list.nr && node)
 		warnx("no devices were tested: %s has no device for node \"%s\"", path, node);
 	else if (!list.nr)

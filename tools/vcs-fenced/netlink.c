@@ -73,8 +73,8 @@ static void fence_op_free(struct fence_op *op)
 }
 
 /* Sends a fence result to the kernel. Returns 0, or logs an error and returns a negative errno. */
-static int send_result(struct fenced *f, const struct vcs_fence_request *req,
-		       enum vcs_fence_result result, const char *text)
+static int send_fence_result(struct fenced *f, const struct vcs_fence_request *req,
+			     enum vcs_fence_result result, const char *text)
 {
 	int ret;
 
@@ -98,7 +98,7 @@ static void fence_op_resend_result(struct watch *watch);
 static void fence_op_send_result(struct fence_op *op)
 {
 	struct fenced *f = op->fenced;
-	int ret = send_result(f, &op->req, op->result, op->text);
+	int ret = send_fence_result(f, &op->req, op->result, op->text);
 
 	if (is_transient_error(ret) && op->resends++ < RESENDS_MAX)
 		loop_start_timer(f->loop, &op->resend, RESEND_MS, fence_op_resend_result);
@@ -134,8 +134,8 @@ static void fence_op_resend_result(struct watch *watch)
 		resume_deferred_requests(f);
 }
 
-static void log_result(const struct vcs_fence_request *req,
-		       enum vcs_fence_result result, const char *text)
+static void log_fence_result(const struct vcs_fence_request *req,
+			     enum vcs_fence_result result, const char *text)
 {
 	bool ok = result == VCS_FENCE_SUCCESS || result == VCS_FENCE_STORAGE;
 
@@ -154,7 +154,7 @@ static void on_attempt_failed(void *arg, const char *text)
 
 static void fence_op_set_result(struct fence_op *op, enum vcs_fence_result result, const char *text)
 {
-	log_result(&op->req, result, text);
+	log_fence_result(&op->req, result, text);
 	op->has_result = true;
 	op->result = result;
 	snprintf(op->text, sizeof(op->text), "%s", text);
@@ -193,7 +193,7 @@ static int accept_fence_request(struct fenced *f, const char *cluster,
 	return ret;
 }
 
-static void count_joined_cluster(const struct vcs_message *message, void *arg)
+static void count_clusters_cb(const struct vcs_message *message, void *arg)
 {
 	(void)message;
 	++*(unsigned int *)arg;
@@ -205,7 +205,7 @@ static bool is_in_exactly_one_cluster(struct fenced *f)
 	unsigned int joined = 0;
 
 	vcs_client_begin(f->client, VCS_CMD_GET_CLUSTER);
-	return !vcs_client_dump(f->client, count_joined_cluster, &joined) && joined == 1;
+	return !vcs_client_dump(f->client, count_clusters_cb, &joined) && joined == 1;
 }
 
 struct search {
@@ -289,11 +289,11 @@ static bool target_try_bind_to_cluster(struct fenced *f, const struct target *ta
 }
 
 /*
- * Returns true if the nodelist's user data carries fence.conf sections that vcsctl has not written
- * to the local file yet. Also returns true if the user data is invalid and the nodelist has not
- * been stored yet.
+ * Returns true if the local fence.conf may be outdated. That is the case if vcsctl has not stored
+ * the current nodelist yet, and the nodelist's user data either has newer fence.conf sections or
+ * cannot be parsed.
  */
-static bool nodelist_has_unstored_fence_conf(const struct vcs_message *message)
+static bool fence_conf_is_outdated(const struct vcs_message *message)
 {
 	json_int_t stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
 	size_t len = 0;
@@ -310,11 +310,11 @@ static bool nodelist_has_unstored_fence_conf(const struct vcs_message *message)
 	return outdated;
 }
 
-static void check_for_unstored_fence_conf(const struct vcs_message *message, void *arg)
+static void check_fence_conf_outdated_cb(const struct vcs_message *message, void *arg)
 {
 	bool *unstored = arg;
 
-	*unstored = nodelist_has_unstored_fence_conf(message);
+	*unstored = fence_conf_is_outdated(message);
 }
 
 /* Reloads fence.conf. Returns NULL, or the reason why this node must not fence in @cluster. */
@@ -325,7 +325,7 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	err = vcs_client_call(f->client, check_for_unstored_fence_conf, &unstored);
+	err = vcs_client_call(f->client, check_fence_conf_outdated_cb, &unstored);
 	/*
 	 * Do not fence with an outdated fence.conf, which could power off the wrong host. Query the
 	 * nodelist before loading the file: vcsctl writes the file before marking the nodelist as
@@ -365,7 +365,7 @@ struct removal_search {
 	bool removed;
 };
 
-static void match_removed_node(const struct vcs_message *node, void *arg)
+static void check_if_node_removed_cb(const struct vcs_message *node, void *arg)
 {
 	struct removal_search *search = arg;
 
@@ -376,7 +376,7 @@ static void match_removed_node(const struct vcs_message *node, void *arg)
 
 static void search_nodelist_for_removed_node(const struct vcs_message *message, void *arg)
 {
-	vcs_message_for_each(message, VCS_A_NODE, match_removed_node, arg);
+	vcs_message_for_each(message, VCS_A_NODE, check_if_node_removed_cb, arg);
 }
 
 /* Returns NULL, or the reason why the node must not be powered on. */
@@ -429,8 +429,8 @@ static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req
 	op = fence_op_new(f, req);
 	if (!op) {
 		target_free(target);
-		log_result(req, VCS_FENCE_FAILED, "out of memory");
-		send_result(f, req, VCS_FENCE_FAILED, "out of memory");
+		log_fence_result(req, VCS_FENCE_FAILED, "out of memory");
+		send_fence_result(f, req, VCS_FENCE_FAILED, "out of memory");
 		return;
 	}
 	if (reason) {
@@ -501,7 +501,7 @@ static void start_or_defer_fence_request(struct fenced *f, const char *cluster, 
 		schedule_rescan(f);
 }
 
-static void on_message(const struct vcs_message *message, void *arg)
+static void on_netlink_message(const struct vcs_message *message, void *arg)
 {
 	if (vcs_message_cmd(message) == VCS_CMD_FENCE_READY)
 		start_or_defer_fence_request(arg, vcs_message_string(message, VCS_A_CLUSTER),
@@ -512,7 +512,7 @@ static void on_message(const struct vcs_message *message, void *arg)
 				     vcs_message_u64(message, VCS_A_REQUEST));
 }
 
-/* A fence request from a dump. The request is accepted only after the dump has finished. */
+/* A fence request found by a netlink dump, saved so that it can be accepted after the dump. */
 struct request {
 	uint64_t id;
 	uint32_t nodeid;
@@ -613,7 +613,7 @@ void netlink_scan_requests(struct fenced *f)
 
 void netlink_dispatch(struct fenced *f)
 {
-	int ret = vcs_client_dispatch(f->client, on_message, f);
+	int ret = vcs_client_dispatch(f->client, on_netlink_message, f);
 
 	if (ret == -ENOBUFS) {
 		log_text(LOG_WARNING, "netlink overrun; rescanning fence requests");
@@ -649,7 +649,7 @@ static void disconnect_from_kernel(struct fenced *f)
 	f->client = NULL;
 }
 
-static int open_client(struct fenced *f, struct vcs_error *e)
+static int open_netlink_client(struct fenced *f, struct vcs_error *e)
 {
 	int ret = vcs_client_open(&f->client, e);
 
@@ -669,10 +669,13 @@ static int connect_to_kernel(struct fenced *f)
 	struct vcs_error e;
 	int ret;
 
-	/* Opening the client may load vcs.ko, so reopen until no module event is pending. */
+	/*
+	 * Opening the client may itself load vcs.ko. Consume the resulting "module loaded" event,
+	 * and reopen the client until no such event is pending.
+	 */
 	do {
 		vcs_client_close(f->client);
-		ret = open_client(f, &e);
+		ret = open_netlink_client(f, &e);
 	} while (vcs_watch_dispatch(f->family) > 0);
 	if (ret) {
 		/* It is not an error if vcs.ko is not loaded yet: the daemon connects later. */

@@ -50,8 +50,8 @@ bool check_all_nodes_have_dlm_fix(const char *cluster, char *error)
 		return set_error(error, "cannot determine whether direct I/O is safe: %s",
 				 strerror(-err));
 	/*
-	 * Check the nodes in the health group too. Such a node may already have seen that
-	 * DIRECT_IO_GROUP is empty, and may be about to join a lockspace.
+	 * Besides the lockspace members, check the nodes in the health group. Such a node may
+	 * already have seen that DIRECT_IO_GROUP is empty, and may be about to join a lockspace.
 	 */
 	nodeid = direct_io_next_node_without_fix(&state, IN_HEALTH_GROUP | IN_LOCKSPACE, 0);
 	return !nodeid ||

@@ -81,8 +81,8 @@ char *xml_parse_and_query(const char *text, const char *xpath)
 #define IMAGE_NAME	"concat(@file, @dev, @dir, @volume, @name)"
 #define IDENTITY	"concat(target/@dev, ' ', source/@file, ' ', mirror/source/@file)"
 
-static const char *disk_source_gfs2_mount_point(const struct shared_mounts *shared, xmlNode *source,
-						char *error)
+static const char *find_disk_gfs2_mount_point(const struct shared_mounts *shared, xmlNode *source,
+					      char *error)
 {
 	char *path = xml_string(source, SOURCE_PATH), *name = xml_string(source, SOURCE_NAME);
 	const char *root = path ? shared_mount_point_of(shared, path) : NULL;
@@ -108,7 +108,7 @@ static bool check_disk_sources(const struct shared_mounts *shared, xmlDoc *doc, 
 
 	*root = NULL;
 	for (i = 0; (source = xml_node(doc, SOURCES, i)); i++) {
-		const char *own_root = disk_source_gfs2_mount_point(shared, source, error);
+		const char *own_root = find_disk_gfs2_mount_point(shared, source, error);
 
 		*root = *root ?: own_root;
 		all_shared &= !!own_root;
@@ -179,7 +179,7 @@ static bool xpath_values_match(xmlNode *a, xmlNode *b, const char *xpath)
 	return match;
 }
 
-static xmlNode *find_disk_with_image(xmlDoc *doc, xmlNode *source)
+static xmlNode *find_disk_by_image(xmlDoc *doc, xmlNode *source)
 {
 	xmlNode *disk;
 
@@ -189,7 +189,7 @@ static xmlNode *find_disk_with_image(xmlDoc *doc, xmlNode *source)
 	return disk;
 }
 
-static xmlNode *find_disk_with_target(xmlDoc *doc, xmlNode *live_disk)
+static xmlNode *find_disk_by_target_dev(xmlDoc *doc, xmlNode *live_disk)
 {
 	xmlNode *disk;
 
@@ -209,11 +209,14 @@ static xmlNode *find_matching_disk(xmlDoc *doc, xmlNode *live_disk)
 	xmlNode *source, *disk = NULL;
 
 	for (int i = 0; !disk && (source = xml_node(live_disk, CHAIN, i)); i++)
-		disk = find_disk_with_image(doc, source) ?: find_disk_with_target(doc, live_disk);
-	return disk ?: find_disk_with_target(doc, live_disk);
+		disk = find_disk_by_image(doc, source) ?: find_disk_by_target_dev(doc, live_disk);
+	return disk ?: find_disk_by_target_dev(doc, live_disk);
 }
 
-/* Returns true if the backing chains differ. @disk may omit the end of @live_disk's chain. */
+/*
+ * Returns true if the backing chains of the two disks differ. It does not count as a difference if
+ * @disk lists only the first images of @live_disk's chain.
+ */
 static bool backing_chain_differs(xmlNode *disk, xmlNode *live_disk)
 {
 	xmlNode *source;

@@ -27,7 +27,7 @@ char *xml_parse_and_query(const char *text, const char *xpath);
 
 /* XPath for the writable disks. Transient disks are omitted: libvirt discards their changes. */
 #define WRITABLE_DISKS	"/domain/devices/disk[not(readonly | transient)][source]"
-/* In a guest file, this attribute marks the writable disks that QEMU had open. */
+/* Name of the XML attribute that marks, in a guest file, each writable disk that QEMU had open. */
 #define OPEN_MARK	"vcs-open"
 
 /*

@@ -19,7 +19,7 @@
 #define PROBE_MS	15000
 
 #define FIRMWARE_POLL_MS	100
-#define FIRMWARE_REPORT_MS	1000	/* minimum average interval between a file's events */
+#define FIRMWARE_REPORT_MS	1000	/* rate limit: one event per file in this time */
 #define FIRMWARE_BURST		10
 
 static int inotify_fd;
@@ -43,8 +43,8 @@ static void post_event(int kind, const char *text)
 	threads_post_event(&new_event);
 }
 
-static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, int detail,
-			void *arg)
+static int on_domain_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, int detail,
+			       void *arg)
 {
 	(void)libvirt;
 	(void)arg;
@@ -161,8 +161,8 @@ static bool verify_libvirt_calls_hook(virConnectPtr libvirt, char *error)
 static void monitor_libvirt_connection(virConnectPtr libvirt, char *error)
 {
 	int id = virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
-						  VIR_DOMAIN_EVENT_CALLBACK(on_lifecycle), NULL,
-						  NULL);
+						  VIR_DOMAIN_EVENT_CALLBACK(on_domain_lifecycle),
+						  NULL, NULL);
 	uint64_t probe_ms = 0;
 
 	if (id < 0 || virConnectSetKeepAlive(libvirt, 5, 5) < 0) {

@@ -101,11 +101,11 @@ static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state
 }
 
 /*
- * Makes the migration peer, if any, the guest's host. Called when QEMU on @guest->host has exited,
- * or that host has left or failed.
+ * Makes the migration target (@guest->peer) the guest's host, or leaves the guest unassigned if
+ * there is no target. Called when QEMU on @guest->host has exited, or that host has left or failed.
  */
-static void guest_pass_to_migration_peer(struct guest *guest, enum move_reason reason,
-					 uint64_t time)
+static void guest_hand_over_or_unassign(struct guest *guest, enum move_reason reason,
+					uint64_t time)
 {
 	guest->reason = reason;
 	guest->from = guest->host;
@@ -192,8 +192,8 @@ static bool apply_guest_start(struct guest *guest, uint32_t nodeid, uint64_t tim
 	return true;
 }
 
-static bool register_host_or_migration_peer(struct guest *guest, uint32_t nodeid, uint64_t bit,
-					    uint64_t time)
+static bool apply_guest_claim(struct guest *guest, uint32_t nodeid, uint64_t bit,
+			      uint64_t time)
 {
 	if (!node_may_run_or_receive_guest(guest, nodeid))
 		return false;
@@ -216,12 +216,12 @@ static void apply_qemu_exit(struct guest *guest, enum domain_state exit_state, u
 
 	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING) {
 		guest->want_running = false;
-		/* Reset @reason, so that users do not mistake it for the cause of the shutdown. */
+		/* Clear the move reason, which users could mistake for the shutdown's cause. */
 		guest->reason = MOVE_DISCOVERED;
 		guest->from = guest->host;
 	}
 	if (guest->peer) {
-		guest_pass_to_migration_peer(guest, MOVE_MIGRATED, time);
+		guest_hand_over_or_unassign(guest, MOVE_MIGRATED, time);
 		return;
 	}
 	if (exit_state == DOMAIN_CRASHED && old_state != GUEST_STOPPING)
@@ -318,7 +318,7 @@ bool guest_list_apply_msg(struct guest_list *list, uint32_t nodeid, const struct
 	case GMSG_START:
 	case GMSG_CLAIM:
 		if (msg->kind == GMSG_START ? !apply_guest_start(guest, nodeid, msg->time) :
-		    !register_host_or_migration_peer(guest, nodeid, bit, msg->time))
+		    !apply_guest_claim(guest, nodeid, bit, msg->time))
 			return false;
 		guest->direct_io |= !!msg->guest.direct_io;
 		return true;
@@ -355,7 +355,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 		 * to exit.
 		 */
 		guest->interrupted |= reason == MOVE_HOST_FAILED && guest->state == GUEST_RUNNING;
-		guest_pass_to_migration_peer(guest, reason, time);
+		guest_hand_over_or_unassign(guest, reason, time);
 	}
 	memset(host, 0, sizeof(*host));
 }
@@ -373,8 +373,8 @@ void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 
 /* Scheduling. Stopped guests also get a host, on which they can be edited and started. */
 
-static void deduct_free_mib(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
-			    uint32_t mib)
+static void deduct_host_memory(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
+			       uint32_t mib)
 {
 	const struct host *host = host_lookup(list, nodeid);
 
@@ -391,9 +391,9 @@ void hosts_get_free_mib(const struct guest_list *list, int64_t *free_mib)
 		free_mib[i] = list->hosts[i].capacity_mib;
 	for_each_guest(guest, list) {
 		if (guest->reserved)
-			deduct_free_mib(list, free_mib, guest->host, guest->memory_mib);
+			deduct_host_memory(list, free_mib, guest->host, guest->memory_mib);
 		if (guest->peer)
-			deduct_free_mib(list, free_mib, guest->peer, guest->memory_mib);
+			deduct_host_memory(list, free_mib, guest->peer, guest->memory_mib);
 	}
 }
 
@@ -428,7 +428,7 @@ uint32_t guest_pick_host(const struct guest_list *list, const struct guest *gues
 	return pick_best_host(list, free_mib, guest, excluded, guest->memory_mib);
 }
 
-static bool guest_has_no_qemu(const struct guest *guest)
+static bool guest_is_known_inactive(const struct guest *guest)
 {
 	return !guest->unchecked && !guest->peer &&
 	       guest->state <= GUEST_STOPPED && guest->state != GUEST_INCOMING;
@@ -438,12 +438,12 @@ enum direct_io_need guest_direct_io_need(const struct guest *guest)
 {
 	if (!guest->direct_io)
 		return DIRECT_IO_UNUSED;
-	if (!guest_has_no_qemu(guest))
+	if (!guest_is_known_inactive(guest))
 		return DIRECT_IO_IN_USE;
 	return guest_should_run(guest) ? DIRECT_IO_WANTED : DIRECT_IO_UNUSED;
 }
 
-/* Returns the reason to record if the guest leaves its current host. */
+/* Returns the value for guest.reason in case the scheduler moves the guest off its host. */
 static enum move_reason guest_move_reason(const struct guest_list *list, const struct guest *guest)
 {
 	const struct host *host = host_lookup(list, guest->host);
@@ -470,14 +470,14 @@ static void schedule_runnable_guest(struct guest_list *list, int64_t *free_mib, 
 {
 	uint32_t host;
 
-	if (guest->reserved || !guest_has_no_qemu(guest) || !guest_should_run(guest))
+	if (guest->reserved || !guest_is_known_inactive(guest) || !guest_should_run(guest))
 		return;
 	host = pick_best_host(list, free_mib, guest, guest->failed_on, guest->memory_mib);
 	if (!host)
 		return;
 	guest_assign_host(list, guest, host, time);
 	guest->reserved = true;
-	deduct_free_mib(list, free_mib, host, guest->memory_mib);
+	deduct_host_memory(list, free_mib, host, guest->memory_mib);
 }
 
 static void assign_host_to_inactive_guest(struct guest_list *list, int64_t *free_mib,
@@ -500,7 +500,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 	struct guest *guest;
 
 	for_each_guest(guest, list)
-		if (guest_has_no_qemu(guest) &&
+		if (guest_is_known_inactive(guest) &&
 		    (!guest_should_run(guest) || guest_move_reason(list, guest) != MOVE_NO_MEMORY))
 			guest->reserved = false;
 	hosts_get_free_mib(list, free_mib);
@@ -511,7 +511,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 	for_each_guest(guest, list)
 		schedule_runnable_guest(list, free_mib, guest, time);
 	for_each_guest(guest, list)
-		if (guest_has_no_qemu(guest))
+		if (guest_is_known_inactive(guest))
 			assign_host_to_inactive_guest(list, free_mib, guest, time);
 }
 

@@ -42,7 +42,7 @@ enum guest_state {
 
 /* Why a guest left its previous host (the node in guest.from). */
 enum move_reason {
-	MOVE_DISCOVERED,	/* no move since the guest file was read, or since a shutdown */
+	MOVE_DISCOVERED,	/* not moved since it was discovered or last shut down */
 	MOVE_HOST_FAILED,
 	MOVE_HOST_LEFT,
 	MOVE_MIGRATED,
@@ -66,8 +66,8 @@ struct guest {
 	uint32_t state;
 	uint32_t last_host;		/* last host on which the guest was defined, or 0 */
 	/*
-	 * 0 if the guest file is current. After a failed JOB_SAVE, this is the disks_fingerprint()
-	 * of the definition that could not be written.
+	 * Nonzero if the guest file is outdated because a JOB_SAVE has failed. The value is then
+	 * the disks_fingerprint() of the definition that could not be written.
 	 */
 	uint32_t unsaved;
 	uint32_t reason, from;
@@ -76,9 +76,9 @@ struct guest {
 	uint32_t crashes;
 	uint8_t want_running;
 	uint8_t reserved;		/* the guest's memory is reserved on @host */
-	uint8_t starting;		/* @host is allowed to start QEMU; not yet seen running */
+	uint8_t starting;		/* @host may start QEMU, but has not reported it running */
 	uint8_t interrupted;		/* @last_host failed while the guest was GUEST_RUNNING */
-	uint8_t direct_io;		/* a disk uses O_DIRECT, or will at the next start */
+	uint8_t direct_io;		/* a disk uses O_DIRECT, now or at the next start */
 	uint8_t paused;			/* paused by @host because direct I/O is unsafe */
 	uint8_t removed;		/* removal requested; @host must erase the guest file */
 };

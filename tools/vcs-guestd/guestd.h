@@ -13,8 +13,8 @@ struct job_context {
 	const char *cluster;
 	const char *scheme;		/* libvirt URI scheme for reaching other hosts */
 	char address[INET6_ADDRSTRLEN + 2];	/* address of job.target, in URI syntax */
-	unsigned int link;		/* the link for the data stream of migrations */
-	char data_address[INET6_ADDRSTRLEN + 2];	/* like @address, but on @link */
+	unsigned int link;		/* cluster link that carries the migration data */
+	char data_address[INET6_ADDRSTRLEN + 2];	/* address of job.target on @link */
 	char direct_io_error[TEXT_SIZE];	/* JOB_ADD: why direct I/O is unsafe, or empty */
 	int client;			/* socket of the client that requested the job */
 };

@@ -31,14 +31,14 @@ static bool guest_file_exists(const char *name)
 	return found;
 }
 
-static int hook_reject(const char *text)
+static int hook_reject_start(const char *text)
 {
 	fprintf(stderr, "vcs-guestd: %s\n", text);
 	return 1;
 }
 
 /* Rejects the start with the daemon's error, after replacing node placeholders with names. */
-static int hook_reject_with_reply(const json_t *reply)
+static int hook_reject_with_daemon_error(const json_t *reply)
 {
 	const char *text = vcs_json_str(reply, "error");
 	char name[NODE_NAME_SIZE];
@@ -87,7 +87,7 @@ static int hook_request_permission(const char *command, const char *name, const 
 		if (vcs_json_true(reply, "needs_check")) {
 			json_decref(reply);
 			if (!run_preboot_checks(name, xml, error))
-				return hook_reject(error);
+				return hook_reject_start(error);
 			command = "start-checked";
 			reply = guestd_hook_request(command, name, direct_io);
 		}
@@ -97,10 +97,10 @@ static int hook_request_permission(const char *command, const char *name, const 
 		if (!guest_file_exists(name))
 			return 0;
 		if (now_ms() >= end_ms)
-			return hook_reject(reply ? NOT_LISTED : NO_DAEMON);
+			return hook_reject_start(reply ? NOT_LISTED : NO_DAEMON);
 		json_decref(reply);
 	}
-	return *vcs_json_str(reply, "error") ? hook_reject_with_reply(reply) : 0;
+	return *vcs_json_str(reply, "error") ? hook_reject_with_daemon_error(reply) : 0;
 }
 
 int hook_run(const char *name, const char *operation)
@@ -115,7 +115,7 @@ int hook_run(const char *name, const char *operation)
 	if (!command || !guest_name_is_valid(name))
 		return 0;
 	if (!strcmp(name, HOOK_PROBE))
-		return hook_reject(HOOK_PROBE_TOKEN);
+		return hook_reject_start(HOOK_PROBE_TOKEN);
 	/* libvirt passes the definition on standard input. */
 	status = hook_request_permission(command, name,
 					 getdelim(&xml, &size, '\0', stdin) > 0 ? xml : "");

@@ -44,7 +44,7 @@ struct search {
 	const char *path;	/* the disk's image */
 	struct stat image;
 	const char *others;	/* the definitions of all other guests */
-	/* device of the filesystem to search recursively; 0: no recursion */
+	/* st_dev of the filesystem to search recursively, or 0 to search only one directory */
 	dev_t dev;
 	unsigned int budget;	/* remaining directory entries to examine */
 	char *queue;		/* directories still to search, as an argz vector */
@@ -140,9 +140,9 @@ static bool is_same_file(const char *a, const char *b)
 }
 
 /*
- * Returns true if the image @path is in the backing chain of any disk of the domain @user. @written
- * is the disk through which another domain writes to @path. A disk is ignored if both that disk and
- * @written are <shareable/>.
+ * Returns true if the image @path, which another domain writes to through its disk @written, is in
+ * the backing chain of any disk of the domain @user. A disk of @user is ignored if both that disk
+ * and @written are <shareable/>.
  */
 static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 {
@@ -161,7 +161,8 @@ static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 	return false;
 }
 
-static bool check_no_write_conflict(xmlDoc *writer, xmlDoc *user, const char *listed, char *error)
+static bool check_writable_disks_unshared(xmlDoc *writer, xmlDoc *user, const char *listed,
+					  char *error)
 {
 	struct chain top;
 	xmlNode *disk;
@@ -184,8 +185,8 @@ static bool check_no_image_conflict(xmlDoc *doc, const char *text, size_t len, c
 		return set_error(error, "out of memory");
 	listed = xml_parse(xml);
 	name = xml_string(listed, "/domain/name");
-	exclusive = check_no_write_conflict(doc, listed, name, error) &&
-		    check_no_write_conflict(listed, doc, name, error);
+	exclusive = check_writable_disks_unshared(doc, listed, name, error) &&
+		    check_writable_disks_unshared(listed, doc, name, error);
 	free(name);
 	xmlFreeDoc(listed);
 	free(xml);
@@ -418,8 +419,8 @@ bool images_were_replaced(const struct shared_mounts *shared, const char *name, 
 }
 
 /*
- * Implements images_update_mtimes() for one disk. Errors are ignored: at worst, a later start of
- * the guest is refused.
+ * Advances the mtime of @disk's image to @time; see images_update_mtimes(). Errors are ignored: at
+ * worst, a later start of the guest is refused.
  */
 static void update_image_mtime(xmlNode *disk, const struct timespec *time, bool changed)
 {

@@ -106,7 +106,7 @@ static bool domain_is_paused(virDomainPtr domain)
 	       (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED);
 }
 
-static bool was_paused_by_daemon(const char *xml)
+static bool xml_has_pause_mark(const char *xml)
 {
 	char *mark = xml_parse_and_query(xml, "name(/domain/metadata/*[namespace-uri() = '"
 					      PAUSE_MARK_URI "'])");
@@ -133,7 +133,7 @@ static bool job_query_domain(struct worker *w)
 		.memory_mib = domain_memory_mib(w->domain),
 		.direct_io = disks_use_direct_io(xml),
 		.paused = state == VIR_DOMAIN_PAUSED,
-		.has_pause_mark = was_paused_by_daemon(xml),
+		.has_pause_mark = xml_has_pause_mark(xml),
 		.disks_lost = disks_are_on_failed_fs(w, xml),
 	};
 	free(xml);
@@ -158,7 +158,7 @@ static bool define_domain(struct worker *w, const char *xml)
 	return true;
 }
 
-static bool define_with_live_images(struct worker *w, const char *xml, const char *live)
+static bool define_domain_with_live_images(struct worker *w, const char *xml, const char *live)
 {
 	char *merged = disks_merge_from_live_xml(xml, live, false);
 	bool done = define_domain(w, merged);
@@ -194,7 +194,10 @@ static bool read_definitions(struct worker *w, struct definitions *xml)
 	return xml->persistent || set_error(w->error, "out of memory");
 }
 
-/* Checks that the guest can fail over safely with its live XML and with its next XML, @next. */
+/*
+ * Checks that the guest can fail over safely, both with its live XML and with @next, the XML that
+ * will be written to its guest file.
+ */
 static bool check_can_fail_over(struct worker *w, const struct definitions *xml, const char *next,
 				const char **root)
 {
@@ -229,14 +232,14 @@ static bool update_persistent_disks(struct worker *w, const struct definitions *
 	log_text(LOG_WARNING,
 		 "%s: updated the persistent definition to match the disk images in use; to change an image, shut down the guest first",
 		 w->guest->name);
-	return define_with_live_images(w, xml->persistent, xml->live);
+	return define_domain_with_live_images(w, xml->persistent, xml->live);
 }
 
 /*
  * Returns a value for guest.unsaved that differs from the fingerprint of @xml. The value marks the
  * guest file as stale even though the file lists the same disks as @xml.
  */
-static uint32_t make_stale_fingerprint(const char *xml)
+static uint32_t make_mismatching_fingerprint(const char *xml)
 {
 	return ~disks_fingerprint(xml) ?: 1;
 }
@@ -265,7 +268,7 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 		 * the guest's disks have failed too, so they are no newer than the firmware copy.
 		 */
 		if (errno != EIO)
-			guest->unsaved = make_stale_fingerprint(next);
+			guest->unsaved = make_mismatching_fingerprint(next);
 		if (is_new)
 			return;
 	}
@@ -339,7 +342,10 @@ static bool job_add_guest(struct worker *w)
 	return true;
 }
 
-/* Restores a firmware file from GFS2. Rereads the XML, as libvirt may have just set the path. */
+/*
+ * Restores a firmware file from GFS2. The domain XML is read again, because libvirt may have filled
+ * in the file's local path when the domain was defined.
+ */
 static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool overwrite)
 {
 	char directory[PATH_MAX], *xml = virDomainGetXMLDesc(w->domain, 0);
@@ -376,7 +382,7 @@ static bool define_running_guest(struct worker *w, const char *xml)
 	*w->error = '\0';
 	if (!live)
 		return set_virt_error(w->error);
-	done = define_with_live_images(w, xml ?: live, live);
+	done = define_domain_with_live_images(w, xml ?: live, live);
 	free(live);
 	return done;
 }
@@ -445,7 +451,7 @@ static bool xml_has_current_disks(const struct guest *guest, const struct guest 
  * Otherwise, returns the local libvirt definition @own if @own lists the current disks and the
  * guest is @running on this host. Returns NULL if neither qualifies.
  */
-static const char *choose_definition(const struct guest *guest, const struct guest *header,
+static const char *choose_domain_xml(const struct guest *guest, const struct guest *header,
 				     const char *file, const char *own, bool running)
 {
 	if (xml_has_current_disks(guest, header, file))
@@ -457,7 +463,7 @@ static const char *choose_definition(const struct guest *guest, const struct gue
  * Returns true if the guest's last host switched the guest to another image, and then failed before
  * updating the guest file.
  */
-static bool last_host_replaced_images(struct worker *w, const char *file,
+static bool last_host_switched_images(struct worker *w, const char *file,
 				      const struct guest *header)
 {
 	const struct guest *guest = w->guest;
@@ -505,9 +511,9 @@ static bool job_define_guest(struct worker *w)
 	const char *xml;
 	bool done;
 
-	if (!is_last && !running && last_host_replaced_images(w, file, &header))
-		w->guest->unsaved = make_stale_fingerprint(file);
-	xml = is_last ? own : choose_definition(w->guest, &header, file, own, running);
+	if (!is_last && !running && last_host_switched_images(w, file, &header))
+		w->guest->unsaved = make_mismatching_fingerprint(file);
+	xml = is_last ? own : choose_domain_xml(w->guest, &header, file, own, running);
 	if (w->domain && !own)
 		done = set_virt_error(w->error);
 	else if (running)
@@ -523,8 +529,8 @@ static bool job_define_guest(struct worker *w)
 }
 
 /*
- * Starts the guest. Runs the hook's checks first to get the full error message, because libvirt
- * truncates a message that comes from the hook.
+ * Starts the guest. The libvirt hook will run the pre-boot checks too, but libvirt truncates the
+ * hook's error message, so run the checks here first.
  */
 static bool job_start_guest(struct worker *w)
 {
@@ -542,7 +548,7 @@ static bool job_start_guest(struct worker *w)
  * never resumes a guest that lacks this element, because an administrator may have paused the
  * guest. libvirt's live metadata survives a restart of the daemon, but is lost when QEMU exits.
  */
-static bool set_paused_by_daemon(struct worker *w, bool marked)
+static bool set_domain_pause_mark(struct worker *w, bool marked)
 {
 	return !virDomainSetMetadata(w->domain, VIR_DOMAIN_METADATA_ELEMENT,
 				     marked ? "<paused/>" : NULL, "vcs", PAUSE_MARK_URI,
@@ -552,7 +558,7 @@ static bool set_paused_by_daemon(struct worker *w, bool marked)
 
 static bool job_pause_guest(struct worker *w)
 {
-	bool marked = set_paused_by_daemon(w, true);
+	bool marked = set_domain_pause_mark(w, true);
 
 	/*
 	 * Pause the guest even if the metadata element could not be set. An administrator must then
@@ -565,7 +571,7 @@ static bool job_resume_guest(struct worker *w)
 {
 	if (domain_is_paused(w->domain) && virDomainResume(w->domain))
 		return set_virt_error(w->error);
-	return set_paused_by_daemon(w, false);
+	return set_domain_pause_mark(w, false);
 }
 
 /* Live-migrates the guest. @scheme is the URI scheme of the migration data stream. */
@@ -627,7 +633,7 @@ static bool scan_has_guest(const struct host_scan *scan, const char *name)
 	return false;
 }
 
-/* Adds the unmanaged @domain to scan.unlisted if it has a disk on GFS2. */
+/* If the unmanaged @domain has a disk on GFS2, appends its name to the list scan.unlisted. */
 static void record_unmanaged_guest(struct worker *w, virDomainPtr domain)
 {
 	char *xml = virDomainGetXMLDesc(domain, 0), *names = w->job->scan.unlisted;

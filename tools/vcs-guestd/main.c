@@ -29,7 +29,7 @@ enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_CLAIM, FD_COUNT };
 static struct node node;
 static struct vcs_listener *listener;
 static struct job_context job_template = { .scheme = "qemu+ssh" };
-static uint64_t done_seq;	/* recovery to pass to vcs_listener_done(), or 0 */
+static uint64_t done_seq;	/* finished recovery not yet reported to the kernel, or 0 */
 static bool is_rejected;	/* the group has rejected this node */
 
 static const char usage_text[] = "usage: vcs-guestd [-f] [-l LINK] [-s SCHEME] CLUSTER\n"
@@ -49,7 +49,7 @@ static int send_group_msg(struct node *node, uint64_t seq, const struct guest_ms
 	return vcs_listener_send(listener, (struct vcs_recovery_id){ seq }, msg, sizeof(*msg));
 }
 
-static void set_recovery_done(struct node *node, uint64_t seq)
+static void defer_recovery_done_report(struct node *node, uint64_t seq)
 {
 	(void)node;
 	done_seq = seq;
@@ -66,7 +66,7 @@ static bool queue_job(struct node *node, const struct job *job)
 
 static const struct node_ops node_ops = {
 	.send_msg = send_group_msg,
-	.recovery_done = set_recovery_done,
+	.recovery_done = defer_recovery_done_report,
 	.queue_job = queue_job,
 	.reply = server_reply,
 	.guest_changed = log_guest_change,
@@ -114,7 +114,10 @@ static void log_join_error(const struct vcs_error *e)
 		 e->text);
 }
 
-/* If the join was rejected, the listener never started, so exiting does not reboot the host. */
+/*
+ * Called when this node is evicted or its join is rejected. After a rejected join, the daemon can
+ * exit without causing a reboot, because the listener never started.
+ */
 static void on_group_ended(struct vcs_listener *listener, int error, void *node)
 {
 	(void)node;
@@ -146,7 +149,7 @@ static bool join_group(void)
 }
 
 /* Returns false if the daemon is no longer a member of the group. */
-static bool dispatch_group(void)
+static bool dispatch_listener_events(void)
 {
 	if (vcs_listener_dispatch(listener) != -ESTALE)
 		return !is_rejected;
@@ -250,7 +253,7 @@ static int main_loop(struct pollfd *fds)
 		poll(fds, FD_COUNT, wait_ms);
 		if (fds[FD_SIGNALS].revents)
 			read_pending_signals(fds[FD_SIGNALS].fd);
-		if (!dispatch_group())
+		if (!dispatch_listener_events())
 			return 1;
 		if (fds[FD_EVENTS].revents)
 			dispatch_thread_events(fds[FD_EVENTS].fd);

@@ -93,7 +93,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 
 	if (!guest)
 		return REPLY_NO_GUEST;
-	/* Reject an offline migration, because this node would undefine the incoming domain. */
+	/* Refuse to receive a stopped guest: this node would undefine the migrated domain. */
 	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
 		return REPLY_ERROR;
 	node_local_guest(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
@@ -268,7 +268,7 @@ void node_recovery_start(struct node *node, const struct vcs_change *change)
 
 void node_recovery_finish(struct node *node)
 {
-	/* Ignore finish() for a recovery that started before this daemon did. */
+	/* Ignore the end of a recovery that began before this daemon process started. */
 	if (!node->recovery.number)
 		return;
 	recovery_finish(&node->recovery, &node->list);
@@ -473,8 +473,8 @@ static void treat_cancelled_start_as_shutdown(const struct guest *guest,
 	}
 }
 
-static void apply_query_result(struct node *node, struct local_guest *local,
-			       const struct domain_info *info)
+static void apply_domain_query_result(struct node *node, struct local_guest *local,
+				      const struct domain_info *info)
 {
 	/* If QEMU has just exited, run JOB_SAVE once more without waiting for libvirt's event. */
 	if (local->status.info.state >= DOMAIN_TRANSITION && info->state < DOMAIN_TRANSITION)
@@ -511,8 +511,8 @@ void node_apply_job_result(struct node *node, const struct job *job)
 		status->unsaved = job->guest.unsaved;
 	if (*job->error) {
 		/*
-		 * Delay the retry of the failed job, unless it was a JOB_SAVE and the domain has
-		 * changed since the job began.
+		 * Mark the job as failed, which delays its retry. Exception: retry a JOB_SAVE at
+		 * once if the domain has changed since the job began.
 		 */
 		if (job->kind != JOB_SAVE || status->done & JOB_BIT(JOB_SAVE))
 			status->failed |= JOB_BIT(job->kind);
@@ -520,7 +520,7 @@ void node_apply_job_result(struct node *node, const struct job *job)
 		strcpy(status->error, job->error);
 		local->recheck_ms = node->now_ms + RECHECK_MS;
 	} else if (job->kind == JOB_QUERY) {
-		apply_query_result(node, local, &job->info);
+		apply_domain_query_result(node, local, &job->info);
 		treat_cancelled_start_as_shutdown(&node->list.guests[job->slot], status);
 	} else if (!status->failed) {
 		*status->error = '\0';
@@ -530,7 +530,7 @@ void node_apply_job_result(struct node *node, const struct job *job)
 }
 
 /* A migration can take many minutes, and the guest's changes must still be saved meanwhile. */
-static bool is_allowed_during_migration(struct step step)
+static bool step_is_allowed_during_migration(struct step step)
 {
 	return step.job == JOB_QUERY || step.job == JOB_SAVE || step.msg == GMSG_UPDATE;
 }
@@ -545,7 +545,7 @@ static void send_msg_or_queue_job(struct node *node, const struct guest *guest, 
 	};
 	struct guest_msg msg = { .kind = step.msg, .number = step.number, .guest = *guest };
 
-	if (local->migrating && !is_allowed_during_migration(step))
+	if (local->migrating && !step_is_allowed_during_migration(step))
 		return;
 	if (step.msg) {
 		msg.guest.memory_mib = local->status.info.memory_mib ?: guest->memory_mib;

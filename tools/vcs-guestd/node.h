@@ -46,7 +46,7 @@ struct local_guest {
 	struct guest last_seen;	/* previous guest list entry, to detect changes */
 	struct local_status status;
 	bool info_valid;	/* status.info is current, or a JOB_QUERY is refreshing it */
-	bool job_running;	/* a job other than JOB_MIGRATE */
+	bool job_running;	/* a job other than JOB_MIGRATE is running */
 	bool migrating;		/* a JOB_MIGRATE is running */
 	uint64_t tag;		/* tag of our in-flight message about this guest, or 0 */
 	uint64_t recheck_ms;	/* when to query libvirt and retry failed jobs, or 0 */
@@ -126,7 +126,7 @@ void node_init(struct node *node, const struct node_ops *ops, uint64_t tag, uint
 /* Performs pending work. Call after every event, and again within the returned number of ms. */
 int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time);
 
-/* Group callbacks. */
+/* Handlers for the stop, start and finish phases of a recovery of the vcs-guestd group. */
 void node_recovery_stop(struct node *node);
 void node_recovery_start(struct node *node, const struct vcs_change *change);
 void node_recovery_finish(struct node *node);
@@ -138,9 +138,8 @@ void node_apply_job_result(struct node *node, const struct job *job);
 /* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
 void node_invalidate_domain_info(struct node *node, const char *name);
 /*
- * Like node_invalidate_domain_info(), but also records what happened to QEMU.
- *
- * @terminated: true if a signal has terminated QEMU, false if QEMU has just started.
+ * Invalidates the cached state of domain @name, and records whether a signal has terminated its
+ * QEMU process. @terminated is false when QEMU has just started.
  */
 void node_set_qemu_terminated(struct node *node, const char *name, bool terminated);
 void node_set_libvirt_error(struct node *node, const char *error);
@@ -159,8 +158,8 @@ void node_drain(struct node *node, bool forced);
 const char *node_find_guest_blocking_drain(const struct node *node);
 
 /*
- * Returns the highest enum direct_io_need among the guests of all hosts and the start requests on
- * this host.
+ * Returns how urgently direct I/O is needed: the maximum over all guests in the cluster and all
+ * pending start requests on this host.
  */
 enum direct_io_need node_get_direct_io_need(const struct node *node);
 /* Returns true once the guest list includes every managed guest that is running on this host. */

@@ -60,8 +60,8 @@ static struct step reconcile_remote_guest(const struct guest *guest,
  * Returns true if the host at the other end of a migration left the group at least STRANDED_MS ago.
  * That host may have written to the disks, so the local QEMU must not resume.
  */
-static bool migration_has_lost_other_host(const struct guest *guest,
-					  const struct local_status *status)
+static bool migration_peer_is_gone(const struct guest *guest,
+				   const struct local_status *status)
 {
 	return (guest->state == GUEST_MIGRATING || guest->state == GUEST_INCOMING) &&
 	       !guest->peer && status->age_ms >= STRANDED_MS;
@@ -73,7 +73,7 @@ static struct step reconcile_arriving_guest(const struct guest *guest,
 	bool defined = job_is_done(status, JOB_DEFINE);
 
 	if (status->info.state == DOMAIN_TRANSITION)
-		return migration_has_lost_other_host(guest, status) ?
+		return migration_peer_is_gone(guest, status) ?
 			       pick_job_if_needed(status, JOB_DESTROY) :
 			       NO_STEP;
 	/* libvirt's shutoff reason may be stale, so use it only if we just defined the domain. */
@@ -117,8 +117,8 @@ bool drain_is_blocked(const struct guest_list *list, const struct guest *guest,
 	       !pick_drain_target(list, guest, status);
 }
 
-static struct step reconcile_drain(const struct guest_list *list, const struct guest *guest,
-				   const struct local_status *status, const struct self *self)
+static struct step pick_guest_drain_step(const struct guest_list *list, const struct guest *guest,
+					 const struct local_status *status, const struct self *self)
 {
 	uint32_t target;
 
@@ -160,7 +160,7 @@ static struct step reconcile_running_guest(const struct guest_list *list, const 
 	if (state == DOMAIN_TRANSITION && guest->state == GUEST_STOPPING)
 		return pick_job_if_needed(status, JOB_DESTROY);
 	if (state == DOMAIN_TRANSITION)
-		return migration_has_lost_other_host(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
+		return migration_peer_is_gone(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
 	/* The guest has finished starting, or has survived a failed migration. */
 	if (guest->starting || !guest->want_running ||
 	    (guest->state == GUEST_MIGRATING && !guest->peer))
@@ -173,7 +173,7 @@ static struct step reconcile_running_guest(const struct guest_list *list, const 
 	if (status->info.disks_lost)
 		return guest->state == GUEST_STOPPING ? pick_job_if_needed(status, JOB_DESTROY) :
 							SEND(GMSG_STOPPING);
-	return reconcile_drain(list, guest, status, self);
+	return pick_guest_drain_step(list, guest, status, self);
 }
 
 static struct step reconcile_local_guest(const struct guest_list *list, const struct guest *guest,
@@ -190,7 +190,7 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 }
 
 /*
- * Clear guest.direct_io only if this host has the authoritative definition and no other QEMU
+ * Report direct I/O as unused only if this host has the authoritative definition and no other QEMU
  * process can exist for the guest. Otherwise, the guest may use direct I/O elsewhere.
  */
 bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status)

@@ -33,7 +33,7 @@ struct domain_info {
 	enum domain_state state;
 	uint32_t memory_mib;
 	bool direct_io;		/* a disk uses O_DIRECT */
-	bool paused;		/* for any reason */
+	bool paused;		/* the domain is paused, by this daemon or otherwise */
 	bool has_pause_mark;	/* the metadata shows that JOB_PAUSE paused the domain */
 	bool disks_lost;	/* a disk is on a filesystem that has failed here */
 };
@@ -41,12 +41,12 @@ struct domain_info {
 /* The local, non-replicated state of a guest. */
 struct local_status {
 	struct domain_info info;
-	/* JOB_BIT()s of jobs started since guest.seq changed, except failed jobs */
+	/* bitmap of the jobs that were started since guest.seq last changed, and have not failed */
 	unsigned int done;
 	unsigned int failed;		/* JOB_BIT()s of failed jobs, not to be retried yet */
 	uint64_t migration_failed;	/* hosts to which a migration has failed */
 	uint64_t age_ms;		/* time since guest.seq changed */
-	uint32_t unsaved;		/* guest.unsaved as set by the last local JOB_SAVE */
+	uint32_t unsaved;		/* this host's value for guest.unsaved, from JOB_SAVE */
 	bool terminated;		/* QEMU has reported SIGTERM since its last start */
 	bool may_shut_down;		/* a drain may shut this guest down (set by the admin) */
 	char error[TEXT_SIZE];
@@ -65,7 +65,7 @@ struct self {
 struct step {
 	enum job_kind job;
 	enum guest_msg_kind msg;
-	uint32_t number;	/* guest_msg.number, or the migration target */
+	uint32_t number;	/* argument: guest_msg.number, or the migration target's ID */
 };
 
 struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,

@@ -19,7 +19,8 @@
 #define RESUMES_WHEN	"resumes when direct I/O is safe"
 
 static int listener, poller;
-static const char *cluster;	/* sent with errors, so that the hook can look up node names */
+/* cluster name for error replies; the hook needs it to look up node names */
+static const char *cluster;
 
 /* The guest state that administrators see, derived from enum guest_state and the flags. */
 enum shown_state {
@@ -288,7 +289,7 @@ void server_reply(struct node *node, int id, enum reply_code code, const char *t
 }
 
 /* Returns the names of the guests that cannot migrate and need permission to be shut down. */
-static json_t *drain_blocked_guests_json(const struct node *node)
+static json_t *guests_blocking_drain_json(const struct node *node)
 {
 	json_t *names = json_array();
 	const struct guest *guest;
@@ -314,7 +315,7 @@ static void reply_with_guest_list(const struct node *node, const struct job_cont
 	json_object_set_new(all, "recovering", json_boolean(node->is_stopped || !node->has_list));
 	json_object_set_new(all, "ready", json_boolean(node->is_ready));
 	json_object_set_new(all, "draining", json_boolean(node->self.draining));
-	json_object_set_new(all, "drain_blocked", drain_blocked_guests_json(node));
+	json_object_set_new(all, "drain_blocked", guests_blocking_drain_json(node));
 	json_object_set_new(all, "load_error", json_string(node->scan.load_error));
 	json_object_set_new(all, "unlisted_guests", sanitized_json(node->scan.unlisted));
 	send_reply(ctx->client, all);
@@ -388,7 +389,7 @@ static void start_migration_check_job(struct node *node, struct job_context ctx,
 }
 
 /* Returns true if @guest is assigned to this host and no incoming migration is expected. */
-static bool start_is_cold_boot(struct node *node, const struct guest *guest)
+static bool guest_start_is_cold_boot(struct node *node, const struct guest *guest)
 {
 	return guest && guest->host == node->self.nodeid &&
 	       node->now_ms >= node_local_guest(node, guest)->incoming_ms;
@@ -420,7 +421,7 @@ static void dispatch_client_request(struct node *node, struct job_context ctx,
 		request_submit(node, client, GMSG_REMOVE, name, 0, false);
 	} else if (!strcmp(command, "prefer")) {
 		request_submit(node, client, GMSG_PREFER, name, prefer, false);
-	} else if (!strcmp(command, "start") && start_is_cold_boot(node, guest)) {
+	} else if (!strcmp(command, "start") && guest_start_is_cold_boot(node, guest)) {
 		send_reply(client, json_pack("{s:b}", "needs_check", true));
 	} else if (!strcmp(command, "start") || !strcmp(command, "start-checked")) {
 		request_submit(node, client, GMSG_START, name, 0,

@@ -154,16 +154,16 @@ bool images_check_on_gfs2(const struct shared_mounts *shared, const char *xml, c
 bool images_check_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
 			    char *error);
 /*
- * Runs disks_check_can_fail_over(), firmware_check_not_on_gfs2() and images_check_on_gfs2() before
- * guest @name boots. Also fails if a writable image has a newer backing file, or a newer overlay
- * on a shared filesystem.
+ * Checks that guest @name may boot: its disks must allow a failover, its images must be on GFS2,
+ * and its firmware files must not be on GFS2. Also fails if a writable image is stale, that is, has
+ * a newer backing file, or a newer overlay on a shared filesystem.
  */
 bool images_check_before_boot(const struct shared_mounts *shared, const char *name, const char *xml,
 			      char *error);
 /*
- * Returns true if @host, at the time it failed, was no longer writing to an image that the guest
- * file @xml marks as open. Ignores the disks that other checks will reject, because those checks
- * give a better error message that can name the new image.
+ * Returns true if the guest had switched to another image before @host failed, that is, @host was
+ * no longer writing to an image that the guest file @xml marks as open. Ignores the disks that the
+ * mtime checks will reject, because their error message can name the new image.
  */
 bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
 			  uint32_t host);

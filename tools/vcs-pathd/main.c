@@ -28,7 +28,10 @@
 #include "setup_check.h"
 #include "unfence.h"
 
-/* Intervals between passes of the main loop. A kernel event starts the next pass early. */
+/*
+ * Main loop intervals while a disk is waiting to be unfenced, and otherwise. A kernel event starts
+ * the next pass early.
+ */
 #define JOINING_MS	1000
 #define RUNNING_MS	5000
 /* Interval for checking the settings of unfenced disks again. */
@@ -142,8 +145,8 @@ static void report_disk_problem(const struct vcs_reserve_problem *problem)
 }
 
 /*
- * Report a warning for an unfenced disk. The text is @refusal, a setup error that was found after
- * unfencing, or else the result of setup_find_warning().
+ * Report a warning about an unfenced disk to vcs_reserve. @refusal, if set, is a setup error that
+ * was found after unfencing. Otherwise, the text comes from setup_find_warning().
  */
 static void report_disk_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths,
 				const char *refusal)
@@ -168,8 +171,8 @@ static bool cluster_has_unfenced_disk(const char *cluster)
 	return false;
 }
 
-static enum unfence_result try_to_unfence(const struct vcs_reserve_disk *disk,
-					  const struct path_list *paths)
+static enum unfence_result try_to_unfence_disk(const struct vcs_reserve_disk *disk,
+					       const struct path_list *paths)
 {
 	const char *refusal = setup_find_error(disk, paths, trust_lio) ?:
 			      add_paths_and_exclude_unusable(disk, paths);
@@ -208,7 +211,7 @@ static int update_all_disks(void)
 	for_each_disk(&disk) {
 		paths = path_list_filter_by_wwid(&all, disk.wwid);
 		if (!disk_is_unfenced(&disk)) {
-			if (try_to_unfence(&disk, &paths) != UNFENCE_FAILED)
+			if (try_to_unfence_disk(&disk, &paths) != UNFENCE_FAILED)
 				wait_ms = JOINING_MS;
 			continue;
 		}

@@ -21,7 +21,8 @@ static void parse_nodelist(const struct vcs_message *message, void *arg)
 	vcs_message_for_each(message, VCS_A_NODE, parse_node, arg);
 }
 
-static int query_nodes(struct vcs_client *client, struct node_set *set, const char *cluster)
+static int query_members_and_nodelist(struct vcs_client *client, struct node_set *set,
+				      const char *cluster)
 {
 	int err;
 
@@ -45,7 +46,7 @@ int query_node_set(struct node_set *set, const char *cluster)
 	if (err)
 		return err;
 	set->nr = 0;
-	err = query_nodes(client, set, cluster);
+	err = query_members_and_nodelist(client, set, cluster);
 	vcs_client_close(client);
 	return err;
 }

@@ -20,11 +20,12 @@ struct node_set {
 	size_t nr;
 	struct node {
 		uint32_t nodeid;
-		uint64_t joined_generation;	/* 0 in an entry of the nodelist */
+		/* 0 if this entry is from the nodelist, not the view */
+		uint64_t joined_generation;
 	} nodes[NODES_MAX];
 };
 
-/* Query the core. Returns 0 or a negative errno. */
+/* Fill @set with the members and nodelist of @cluster. Returns 0 or a negative errno. */
 int query_node_set(struct node_set *set, const char *cluster);
 
 #endif

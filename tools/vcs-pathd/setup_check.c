@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The checks of a disk that need no reservation key. unfence.c has the remaining checks: for
- * support of PREEMPT AND ABORT, for keys of other clusters, and for duplicate initiator names.
+ * Checks of the disk and host setup that can run before a reservation key is registered. unfence.c
+ * has the remaining checks: for support of PREEMPT AND ABORT, for keys of other clusters, and for
+ * duplicate initiator names.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -55,8 +56,8 @@ static int path_query_key_persistence(const struct path *path)
 }
 
 /*
- * Like path_query_key_persistence(), for the disk @id. A command on an unresponsive path blocks the
- * daemon, so the disk's answer is cached until this node joins the cluster again.
+ * Cached version of path_query_key_persistence() for the disk @id. The result is kept until this
+ * node rejoins the cluster, because a command on an unresponsive path blocks the daemon.
  */
 static int disk_query_key_persistence(uint64_t id, const struct path_list *paths)
 {
@@ -76,7 +77,7 @@ static int disk_query_key_persistence(uint64_t id, const struct path_list *paths
 	return entry->persistence;
 }
 
-/* udev reads only the first file named UDEV_RULES that it finds. An empty one masks the rules. */
+/* udev uses only the first UDEV_RULES file in its search path; an empty file disables the rules. */
 static bool udev_rules_are_enabled(void)
 {
 	static const char *const roots[] = { "/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib" };

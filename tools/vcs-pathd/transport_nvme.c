@@ -15,7 +15,10 @@
 
 #define ADMIN_IDENTIFY		0x06
 #define IDENTIFY_LEN		4096
-/* RESCAP: 0 if reservations are unsupported; bit 0: they persist through a power loss */
+/*
+ * Offset of RESCAP in the Identify Namespace data. RESCAP is 0 if reservations are unsupported. Bit
+ * 0 is set if they can persist through a power loss.
+ */
 #define RESCAP_BYTE		31
 
 #define RESERVATION_REGISTER	0x0d
@@ -54,7 +57,7 @@ static int nvme_open(const char *name)
 	return open(node, O_RDONLY | O_CLOEXEC);
 }
 
-/* Returns the NVMe status, or -1. */
+/* Sends an NVMe passthrough command. Returns the NVMe status code, or -1 if the ioctl fails. */
 static int nvme_execute(int fd, unsigned long queue, struct nvme_passthru_cmd *command)
 {
 	int status;

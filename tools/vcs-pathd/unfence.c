@@ -47,9 +47,9 @@ struct attempt {
 	char *problem;
 };
 
-/* Record why the attempt has failed. Always returns false, for "return attempt_fail(...)". */
+/* Record why the attempt has failed. Always returns false, for "return set_unfence_error(...)". */
 __attribute__((format(printf, 2, 3)))
-static bool attempt_fail(struct attempt *attempt, const char *format, ...)
+static bool set_unfence_error(struct attempt *attempt, const char *format, ...)
 {
 	va_list ap;
 
@@ -65,21 +65,21 @@ static bool check_command_result(struct attempt *attempt, int err)
 	case 0:
 		return true;
 	case -EOPNOTSUPP:
-		return attempt_fail(attempt,
-				    "persistent reservations are not supported; use a power fence device");
+		return set_unfence_error(attempt,
+					 "persistent reservations are not supported; use a power fence device");
 	case -EBADE:
-		return attempt_fail(attempt,
-				    "the disk has a conflicting reservation; see sg_persist -r");
+		return set_unfence_error(attempt,
+					 "the disk has a conflicting reservation; see sg_persist -r");
 	case -ENOSPC:
-		return attempt_fail(attempt,
-				    "the array has no room for another registration; use fewer paths");
+		return set_unfence_error(attempt,
+					 "the array has no room for another registration; use fewer paths");
 	case -E2BIG:
-		return attempt_fail(attempt,
-				    "the disk has more than %d registered keys; remove some paths",
-				    VCS_RESERVE_KEYS_MAX);
+		return set_unfence_error(attempt,
+					 "the disk has more than %d registered keys; remove some paths",
+					 VCS_RESERVE_KEYS_MAX);
 	default:
-		return attempt_fail(attempt, "a reservation command failed on %s; retrying",
-				    attempt->path->name);
+		return set_unfence_error(attempt, "a reservation command failed on %s; retrying",
+					 attempt->path->name);
 	}
 }
 
@@ -95,8 +95,8 @@ static bool key_belongs_to_this_host(const struct attempt *attempt, uint64_t key
 }
 
 /*
- * Returns NULL if the node is unknown. If the node is a member, returns the entry from the view,
- * which precedes the node's nodelist entry in @set.
+ * Look up @nodeid in @set; returns NULL if it is absent. A member may be listed twice, and the
+ * entry from the view is then returned instead of the entry from the nodelist.
  */
 static const struct node *find_node(const struct node_set *set, uint32_t nodeid)
 {
@@ -119,36 +119,38 @@ static bool check_key_owner(struct attempt *attempt, uint64_t key)
 	if (key_belongs_to_this_host(attempt, key))
 		return true;
 	if (diff & VCS_RESERVE_KEY_CLUSTER)
-		return attempt_fail(attempt, "another cluster has registered key %#" PRIx64, key);
+		return set_unfence_error(attempt, "another cluster has registered key %#" PRIx64,
+					 key);
 	if (!(diff & VCS_RESERVE_KEY_NODEID))
-		return attempt_fail(attempt,
-				    "duplicate node ID: another host is also {node %u} of %s, with key %#llx",
-				    nodeid, disk->cluster, (unsigned long long)key);
+		return set_unfence_error(attempt,
+					 "duplicate node ID: another host is also {node %u} of %s, with key %#llx",
+					 nodeid, disk->cluster, (unsigned long long)key);
 	if (attempt->nodes.has_nodelist && !find_node(&attempt->nodes, nodeid))
-		return attempt_fail(attempt,
-				    "node ID %u of another cluster that is also named %s has registered key %#llx",
-				    nodeid, disk->cluster, (unsigned long long)key);
+		return set_unfence_error(attempt,
+					 "node ID %u of another cluster that is also named %s has registered key %#llx",
+					 nodeid, disk->cluster, (unsigned long long)key);
 	/*
 	 * If the nodes list different numbers of disks, a fence could miss some of the disks
 	 * (reserve.rst, R3).
 	 */
 	if (!(disk->flags & VCS_RESERVE_DISK_LIST_AGREED) && diff & VCS_RESERVE_KEY_DISKS)
-		return attempt_fail(attempt,
-				    "{node %u} lists %u disks, but this node lists %u; the disk lists must be identical",
-				    nodeid, key_nr_disks(key), key_nr_disks(disk->key));
+		return set_unfence_error(attempt,
+					 "{node %u} lists %u disks, but this node lists %u; the disk lists must be identical",
+					 nodeid, key_nr_disks(key), key_nr_disks(disk->key));
 	return true;
 }
 
 /*
- * Check all keys in @attempt->list. The nodes are queried after the keys have been read, so that
- * the key of a node that has just joined is recognized.
+ * Run check_key_owner() on each key that was read from the disk. The nodes are queried after the
+ * keys have been read, so that the key of a node that has just joined is recognized.
  */
 static bool check_all_key_owners(struct attempt *attempt)
 {
 	int err = query_node_set(&attempt->nodes, attempt->disk->cluster);
 
 	if (err)
-		return attempt_fail(attempt, "cannot list the nodes: %s; retrying", strerror(-err));
+		return set_unfence_error(attempt, "cannot list the nodes: %s; retrying",
+					 strerror(-err));
 	for (size_t i = 0; i < attempt->list.nr; i++)
 		if (!check_key_owner(attempt, attempt->list.keys[i]))
 			return false;
@@ -175,15 +177,15 @@ static bool check_older_members_have_keys(struct attempt *attempt)
 	for (node = set->nodes; self && node < set->nodes + set->nr; node++)
 		if (node->joined_generation && node->joined_generation < self->joined_generation &&
 		    !node_has_key(attempt, node->nodeid))
-			return attempt_fail(attempt,
-					    "{node %u} has no reservation key on any disk; run \"vcsctl check\" on that node",
-					    node->nodeid);
+			return set_unfence_error(attempt,
+						 "{node %u} has no reservation key on any disk; run \"vcsctl check\" on that node",
+						 node->nodeid);
 	return true;
 }
 
 /*
- * Call VCS_RESERVE_BEGIN_UNFENCE or VCS_RESERVE_END_UNFENCE, and wait until a majority of the nodes
- * has confirmed that this node is not fenced.
+ * Repeat the ioctl @command (VCS_RESERVE_BEGIN_UNFENCE or VCS_RESERVE_END_UNFENCE) until a majority
+ * of the nodes has confirmed that this node is not fenced. Returns false on error or timeout.
  */
 static bool wait_for_majority_confirmation(struct attempt *attempt, int device,
 					   unsigned long command)
@@ -208,15 +210,15 @@ static bool wait_for_majority_confirmation(struct attempt *attempt, int device,
 			break;
 	}
 	if (errno == EAGAIN)
-		return attempt_fail(attempt,
-				    "waiting for a majority to confirm that this node is not fenced");
+		return set_unfence_error(attempt,
+					 "waiting for a majority to confirm that this node is not fenced");
 	if (errno == ENOLINK)
-		return attempt_fail(attempt, "waiting for quorum");
+		return set_unfence_error(attempt, "waiting for quorum");
 	if (errno == EBUSY)
-		return attempt_fail(attempt,
-				    "waiting for outstanding commands on a removed disk path to time out");
-	return attempt_fail(attempt, "vcs_reserve cannot use %s: %m; retrying",
-			    attempt->path->name);
+		return set_unfence_error(attempt,
+					 "waiting for outstanding commands on a removed disk path to time out");
+	return set_unfence_error(attempt, "vcs_reserve cannot use %s: %m; retrying",
+				 attempt->path->name);
 }
 
 /*
@@ -235,8 +237,8 @@ static bool register_key(struct attempt *attempt)
 			err = attempt->transport->register_key(attempt->fd, attempt->list.keys[i],
 							       key);
 	if (err == -EBADE)
-		return attempt_fail(attempt,
-				    "another node has this host's iSCSI initiator name or NVMe host ID; make it unique");
+		return set_unfence_error(attempt,
+					 "another node has this host's iSCSI initiator name or NVMe host ID; make it unique");
 	return check_command_result(attempt, err);
 }
 
@@ -268,8 +270,8 @@ static bool check_path_has_key(struct attempt *attempt)
 	/* If unfencing failed on an earlier path, keep that error: the key may be on that path. */
 	if (attempt->result == UNFENCE_FAILED)
 		return false;
-	return attempt_fail(attempt,
-			    "unfencing was interrupted after it registered this node's reservation key on another path; restore that path, or leave and rejoin the cluster");
+	return set_unfence_error(attempt,
+				 "unfencing was interrupted after it registered this node's reservation key on another path; restore that path, or leave and rejoin the cluster");
 }
 
 /*
@@ -282,8 +284,8 @@ static bool check_preempt_supported(struct attempt *attempt)
 	int err = attempt->transport->preempt(attempt->fd, key, key & ~VCS_RESERVE_KEY_CLUSTER);
 
 	if (err == -EOPNOTSUPP)
-		return attempt_fail(attempt,
-				    "the target does not support PREEMPT AND ABORT, so it cannot fence; use a power fence device");
+		return set_unfence_error(attempt,
+					 "the target does not support PREEMPT AND ABORT, so it cannot fence; use a power fence device");
 	return err == -EBADE || check_command_result(attempt, err);
 }
 
@@ -308,8 +310,9 @@ static bool preempt_stale_keys(struct attempt *attempt)
 	while ((stale = find_stale_key(attempt))) {
 		attempt->key_is_new = false;
 		if (!attempts--)
-			return attempt_fail(attempt, "PREEMPT did not remove stale key %#" PRIx64,
-					    stale);
+			return set_unfence_error(attempt,
+						 "PREEMPT did not remove stale key %#" PRIx64,
+						 stale);
 		if (!check_command_result(attempt, attempt->transport->preempt(attempt->fd,
 									       attempt->disk->key,
 									       stale)) ||
@@ -367,7 +370,7 @@ static void unfence_through_path(struct attempt *attempt, int device, bool is_fi
 	attempt->result = UNFENCE_FAILED;
 }
 
-static bool check_path_identity(struct attempt *attempt)
+static bool check_path_leads_to_same_disk(struct attempt *attempt)
 {
 	const struct transport *transport = attempt->transport;
 	const struct path *path = attempt->path;
@@ -375,11 +378,10 @@ static bool check_path_identity(struct attempt *attempt)
 	if (path_is_unchanged(path) &&
 	    (!transport->leads_to || transport->leads_to(attempt->fd, path->wwid)))
 		return true;
-	return attempt_fail(attempt, "%s does not respond, or now maps to a different disk",
-			    path->name);
+	return set_unfence_error(attempt, "%s does not respond, or now maps to a different disk",
+				 path->name);
 }
 
-/* Open @path and read the keys through it. */
 static bool open_path_and_read_keys(struct attempt *attempt, const struct path *path)
 {
 	attempt->path = path;
@@ -387,7 +389,7 @@ static bool open_path_and_read_keys(struct attempt *attempt, const struct path *
 	attempt->fd = attempt->transport->open(path->name);
 	if (attempt->fd < 0)
 		return false;
-	if (check_path_identity(attempt) && read_keys(attempt))
+	if (check_path_leads_to_same_disk(attempt) && read_keys(attempt))
 		return true;
 	close(attempt->fd);
 	return false;
@@ -400,7 +402,7 @@ enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk
 	struct attempt attempt = { .disk = disk, .result = UNFENCE_WAITING, .problem = problem };
 	const struct path *path;
 
-	attempt_fail(&attempt, "the disk does not respond");
+	set_unfence_error(&attempt, "the disk does not respond");
 	/* Try all paths, because a path may report the keys but reject the other commands. */
 	for_each_path(path, paths) {
 		if (!open_path_and_read_keys(&attempt, path))

@@ -25,9 +25,9 @@
 #define PING_MS	250
 #define IDLE_MS	60000
 /*
- * If the watchdog has not fired this long into a fence test, create WATCHDOG_TOO_SLOW_FILE. vcsctl
- * probes the node every 250 ms and fails the test at WATCHDOG_LIMIT_MS; the file must be on disk by
- * then.
+ * Time into a fence test after which a watchdog that has not fired is recorded as too slow
+ * (WATCHDOG_TOO_SLOW_FILE). vcsctl probes the node every 250 ms and fails the test at
+ * WATCHDOG_LIMIT_MS; the file must be on disk by then.
  */
 #define DISTRUST_MS	(WATCHDOG_LIMIT_MS - 400)
 
@@ -57,7 +57,7 @@ static const char *ensure_watchdog_running(void)
 	return watchdog < 0 ? problem : "";
 }
 
-static void answer_watchdog_request(int device)
+static void start_watchdog_and_report(int device)
 {
 	struct vcs_reserve_watchdog answer = { 0 };
 
@@ -80,7 +80,7 @@ static void ping_watchdog_or_reboot(void)
 	reboot(RB_AUTOBOOT);
 }
 
-static void on_test_signal(int signo)
+static void on_fence_test_signal(int signo)
 {
 	(void)signo;
 	test_requested = true;
@@ -128,7 +128,7 @@ static void run_watchdog_loop(int device, int signals)
 			if (testing)
 				run_watchdog_fence_test();
 		} else if (lease == VCS_RESERVE_LEASE_REQUESTED) {
-			answer_watchdog_request(device);
+			start_watchdog_and_report(device);
 		} else if (lease == VCS_RESERVE_LEASE_NONE) {
 			if (watchdog_is_running())
 				ensure_watchdog_running();
@@ -171,7 +171,7 @@ int main(int argc, char **argv)
 	is_virtual = host_is_virtual(type, sizeof(type));
 	daemon_init("vcs-watchdogd", foreground);
 	daemon_protect_from_starvation();
-	signal(SIGUSR1, on_test_signal);
+	signal(SIGUSR1, on_fence_test_signal);
 	sd_notify(0, "READY=1");
 	run_watchdog_loop(device, daemon_open_signalfd(false));
 	return 0;

@@ -49,7 +49,7 @@ void watchdog_mark_too_slow(void)
 		log_text(LOG_ERR, "cannot create " WATCHDOG_TOO_SLOW_FILE ": %m");
 }
 
-/* Returns NULL, or why the open watchdog @fd is unsuitable. */
+/* Configures the open watchdog @fd. Returns NULL, or the reason why the watchdog is unsuitable. */
 static const char *watchdog_configure(int fd, bool is_ipmi)
 {
 	int seconds = VCS_RESERVE_WATCHDOG_S;

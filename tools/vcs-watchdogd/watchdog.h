@@ -10,7 +10,7 @@ bool watchdog_is_running(void);
 /* Returns the descriptor of a running watchdog, or -1 with the reason in @problem. */
 int watchdog_start(const char **problem);
 void watchdog_stop(int fd);
-/* Make watchdog_start() fail from now on, even after a reboot. */
+/* Record on disk that the watchdog fires too late, so that watchdog_start() fails from now on. */
 void watchdog_mark_too_slow(void);
 
 #endif

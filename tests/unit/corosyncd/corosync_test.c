@@ -89,7 +89,7 @@ static bool message_reaches_state_machine(u32 sender, cman_set dst, u32 grace)
 	u64 before = world.random;
 
 	frame_encode_header(&frame, data);
-	on_deliver(0, NULL, sender, connection.pid, data, sizeof(data));
+	on_cpg_deliver(0, NULL, sender, connection.pid, data, sizeof(data));
 	return world.random != before;
 }
 
@@ -121,13 +121,13 @@ static void messages_queued_before_bridge_claim_are_dropped(void **state)
 
 static void corosync_stall_or_disconnect_clears_quorum(void **state)
 {
-	on_quorum(0, false, 0, 0, NULL);
+	on_quorum_change(0, false, 0, 0, NULL);
 	assert_false(sim_kernel(0)->quorate);
-	on_quorum(0, true, 0, 0, NULL);
+	on_quorum_change(0, true, 0, 0, NULL);
 	for (u32 i = 0; i < STALL_BEATS; i++)
 		detect_corosync_stall(&connection);
 	assert_false(sim_kernel(0)->quorate || connection.node->corosync_quorate);
-	on_quorum(0, true, 0, 0, NULL);
+	on_quorum_change(0, true, 0, 0, NULL);
 	assert_false(connection.node->corosync_quorate);
 	loop_back_own_message();
 	assert_true(connection.node->corosync_quorate);

@@ -304,7 +304,7 @@ static void node_with_lease_but_no_watchdog_is_rebooted(void **state)
 
 static void watchdog_that_fails_its_test_is_distrusted(void **state)
 {
-	on_test_signal(SIGUSR1);
+	on_fence_test_signal(SIGUSR1);
 	run_daemon(VCS_RESERVE_LEASE_FRESH, 3);
 	assert_int_equal(drivers[FIRST].pings, 1);
 	assert_in_range(host.distrusted_ms, VCS_RESERVE_WATCHDOG_S * 1000 + 500, WATCHDOG_LIMIT_MS);
@@ -317,7 +317,7 @@ static void watchdog_that_fails_its_test_is_distrusted(void **state)
 
 static void watchdog_test_request_is_ignored_without_a_lease(void **state)
 {
-	on_test_signal(SIGUSR1);
+	on_fence_test_signal(SIGUSR1);
 	run_daemon(VCS_RESERVE_LEASE_NONE, 1);
 	run_daemon(VCS_RESERVE_LEASE_FRESH, 3);
 	assert_false(host.rebooted);
