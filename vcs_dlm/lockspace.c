@@ -64,7 +64,7 @@ struct lockspace {
 	struct mutex lock;			/* protects all fields below */
 	enum lockspace_state state;
 	bool join_reported;			/* also read without the lock */
-	bool may_be_queried;			/* another member may query the local DLM */
+	bool may_be_queried;			/* a peer may send DLM status queries */
 	bool leaving;
 
 	/* From the last start(): */
@@ -173,7 +173,7 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
  * reboots if its start() fails. If members are incompatible, the failed start() of the joining
  * members is enough to abort the recovery.
  */
-static void lockspace_fail_if_joining_locked(struct lockspace *ls, int error)
+static void lockspace_fail_pending_join_locked(struct lockspace *ls, int error)
 {
 	if (!ls->join_reported)
 		lockspace_fail_start_locked(ls, error);
@@ -320,9 +320,9 @@ static void lockspace_on_message(struct vcs_listener *listener, u32 nodeid, cons
 	if (type < 0) {
 		pr_err_ratelimited("%s: invalid message from node %u: run the same version of vcs_dlm on all nodes\n",
 				   ls->name, nodeid);
-		lockspace_fail_if_joining_locked(ls, type);
+		lockspace_fail_pending_join_locked(ls, type);
 	} else if (type == LS_MSG_REFUSE) {
-		lockspace_fail_if_joining_locked(ls, -EAFNOSUPPORT);
+		lockspace_fail_pending_join_locked(ls, -EAFNOSUPPORT);
 	} else if (type == LS_MSG_READY) {
 		lockspace_recv_ready_msg_locked(ls);
 	}
@@ -338,8 +338,8 @@ void lockspace_on_recovered(void *data, u64 cookie, int error)
 	if (error)
 		pr_err("%s: recovery failed with error %d\n", ls->name, error);
 	/*
-	 * On an established member, -EPROTO means that a new member has incompatible settings. Do
-	 * not fail the start: the new member gets the same error and withdraws.
+	 * If this node has already joined, -EPROTO means that a new member has incompatible
+	 * settings. Do not fail the start: the new member gets the same error and withdraws.
 	 */
 	if (error == -EPROTO && READ_ONCE(ls->join_reported))
 		return;
@@ -426,8 +426,8 @@ static const struct vcs_listener_ops lockspace_listener_ops = {
 /* Operations on behalf of the lockspace's user, normally GFS2 */
 
 /*
- * Have this node fenced. GFS2 does not wait for its outstanding writes when it withdraws, so only a
- * fence makes it safe to give its locks to other nodes.
+ * Request fencing of this node after a GFS2 withdrawal. GFS2 does not wait for its outstanding
+ * writes when it withdraws, so only a fence makes it safe to give its locks to other nodes.
  */
 static void lockspace_evict_local_node_locked(struct lockspace *ls)
 {
@@ -466,7 +466,10 @@ void lockspace_leave(void *data, bool failed)
 	if (failed)
 		lockspace_evict_local_node_locked(ls);
 	mutex_unlock(&ls->lock);
-	/* The eviction is asynchronous. Leaving the group first would release the locks. */
+	/*
+	 * Wait for the eviction, which is asynchronous. Leaving the group earlier would release
+	 * this node's locks before it is fenced.
+	 */
 	if (failed)
 		wait_for_completion(&ls->ended);
 	plocks_shutdown(&ls->plocks);

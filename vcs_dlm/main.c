@@ -47,7 +47,7 @@ static struct vcs_listener observer = {
 	.ops = &observer_ops,
 };
 
-static int log_not_a_member(void)
+static int log_not_in_cluster_error(void)
 {
 	pr_err("this node is not a member of the cluster \"%s\" named in the lock table; join that cluster first\n",
 	       cluster_name);
@@ -59,7 +59,7 @@ static int get_local_node(struct dlm_manager_node *local)
 	const struct vcs_view *view = vcs_view_get(&observer);
 
 	if (!view)
-		return log_not_a_member();
+		return log_not_in_cluster_error();
 	local_nodeid = view->local_nodeid;
 	local->nodeid = local_nodeid;
 	local->addr = vcs_view_member(view, local_nodeid)->addr;
@@ -74,7 +74,7 @@ static int get_local_node(struct dlm_manager_node *local)
 static void vcs_dlm_close(void)
 {
 	vcs_unregister_listener(&observer);
-	/* No callback can run any more, so nodes.c may be called without lockspaces_lock. */
+	/* No callback can run any more, so lockspaces_lock is not needed to serialize this call. */
 	nodes_remove_departed(NULL);
 }
 
@@ -86,7 +86,7 @@ static int vcs_dlm_open(const char *cluster, struct dlm_manager_node *local)
 	has_left_cluster = false;
 	err = vcs_register_listener(&observer);
 	if (err)
-		return err == -EINVAL ? log_not_a_member() : err;
+		return err == -EINVAL ? log_not_in_cluster_error() : err;
 	err = get_local_node(local);
 	if (err)
 		vcs_dlm_close();
@@ -96,7 +96,7 @@ static int vcs_dlm_open(const char *cluster, struct dlm_manager_node *local)
 static int vcs_dlm_join(dlm_lockspace_t *lockspace, const char *name, void **data)
 {
 	if (READ_ONCE(has_left_cluster))
-		return log_not_a_member();
+		return log_not_in_cluster_error();
 	return lockspace_join(lockspace, name, cluster_name, local_nodeid, data);
 }
 

@@ -33,7 +33,8 @@ static int node_add_address(const struct vcs_group_member *member)
 
 	while ((err = dlm_manager_add_node(&address)) == -ENOMEM || err == -EEXIST) {
 		/*
-		 * In Linux 6.12, a call that fails with -ENOMEM can leave the address registered.
+		 * In Linux 6.12, an earlier attempt that failed with -ENOMEM may have registered
+		 * the address anyway.
 		 */
 		if (err == -EEXIST)
 			dlm_manager_remove_node(address.nodeid);

@@ -32,7 +32,7 @@
 enum request_state {
 	REQUEST_UNSENT,
 	REQUEST_SENT,
-	REQUEST_WAITING,	/* in the table, as a waiter */
+	REQUEST_WAITING,	/* delivered, but blocked by a conflicting lock */
 	REQUEST_DONE,
 };
 

@@ -23,7 +23,7 @@ struct plocks {
 	bool shut_down;			/* plocks_shutdown() was called; local requests fail */
 	/* this node is joining, and builds @table from the other members' snapshots */
 	bool needs_snapshots;
-	const struct plock *snapshot;	/* the next lock in @table to send, or NULL */
+	const struct plock *snapshot;	/* next lock to send to new members, or NULL */
 	struct ls_message message;	/* buffer for sending */
 };
 
@@ -39,7 +39,7 @@ void plocks_destroy(struct plocks *plocks);
 int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 		 struct file_lock *fl);
 
-/* For the listener's callbacks: */
+/* The following functions are called from the listener's callbacks. */
 void plocks_suspend(struct plocks *plocks);
 void plocks_begin_recovery(struct plocks *plocks, const struct vcs_change *change);
 /*

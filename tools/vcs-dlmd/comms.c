@@ -84,7 +84,7 @@ static void parse_node_reply(const struct vcs_message *message, void *arg)
 		view->members[view->nr++] = member;
 }
 
-static int query_kernel(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
+static int query_core(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
 {
 	vcs_client_begin(client, cmd);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
@@ -95,17 +95,20 @@ static int query_kernel(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
 /* Read the current view from the core. Returns false, leaving @view unusable, on failure. */
 static bool get_view(struct view *view)
 {
-	int ret = query_kernel(VCS_CMD_GET_CLUSTER, parse_cluster_reply, view);
+	int ret = query_core(VCS_CMD_GET_CLUSTER, parse_cluster_reply, view);
 
 	if (ret == -ENOENT) {
 		view->state = VCS_CLUSTER_LEFT;
 		return true;
 	}
-	/* After this node has left, skip the members: the core would return a stale view. */
+	/*
+	 * After this node has left the cluster, do not query the members: the core would return a
+	 * stale view.
+	 */
 	if (!ret && view->state == VCS_CLUSTER_LEFT)
 		return true;
 	if (!ret)
-		ret = query_kernel(VCS_CMD_GET_NODE, parse_node_reply, view);
+		ret = query_core(VCS_CMD_GET_NODE, parse_node_reply, view);
 	if (ret)
 		log_text(LOG_ERR, "%s: cannot read the cluster membership: %s", cluster,
 			 vcs_client_error(client)->text);
@@ -208,7 +211,10 @@ static bool comms_sync_locked(void)
 
 	view.nr = 0;
 	in_sync = false;
-	/* After this node has left, keep the addresses while the DLM still has a lockspace. */
+	/*
+	 * After this node has left the cluster, keep the addresses while the DLM still has a
+	 * lockspace.
+	 */
 	return get_view(&view) && (view.state != VCS_CLUSTER_LEFT || !dlm_has_lockspaces()) &&
 	       apply_view_locked(&view);
 }
@@ -249,7 +255,7 @@ static bool all_members_have_comms_locked(const struct vcs_change *change)
  * have failed in the meantime. If the address of a failed node were added again, the DLM would
  * later request a journal replay for a node whose journal ID it no longer knows.
  */
-bool comms_ensure_members(const struct vcs_change *change)
+bool comms_ensure_member_addrs(const struct vcs_change *change)
 {
 	bool ok;
 
@@ -261,7 +267,7 @@ bool comms_ensure_members(const struct vcs_change *change)
 	return ok;
 }
 
-bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation)
+bool comms_remove_fenced_node(uint32_t nodeid, uint64_t incarnation)
 {
 	struct member *m;
 
@@ -298,7 +304,7 @@ bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
 
 	/*
 	 * Hold the lock across the check and the reset. Otherwise, a lockspace could pass
-	 * comms_ensure_members() and start using the node in between.
+	 * comms_ensure_member_addrs() and start using the node in between.
 	 */
 	pthread_mutex_lock(&lock);
 	m = find_comm_locked(nodeid);

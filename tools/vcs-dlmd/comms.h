@@ -13,13 +13,13 @@ bool comms_sync(void);
 /* Call comms_sync() again if the last call could not add or remove every address. */
 void comms_sync_if_needed(void);
 /* Add the addresses of all members of @change. Returns false if the caller must retry. */
-bool comms_ensure_members(const struct vcs_change *change);
+bool comms_ensure_member_addrs(const struct vcs_change *change);
 /*
  * Remove the address of a fenced incarnation, even if the incarnation is still in the view. The DLM
  * treats a departed member as failed only if the address has been removed. Returns false while a
  * lockspace still needs the address.
  */
-bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
+bool comms_remove_fenced_node(uint32_t nodeid, uint64_t incarnation);
 /*
  * Return true if the DLM's address for @nodeid belongs to an incarnation other than @incarnation.
  */

@@ -34,7 +34,7 @@
 
 #define REPEAT_MS	250		/* delay before an inconclusive request is repeated */
 #define WRITE_HUNG_MS	1500		/* a disk is hung if no write completes for this long */
-#define SLOW_MS		5000		/* log a check that takes this long */
+#define SLOW_MS		5000		/* log a message if a check takes this long */
 
 /*
  * The message types: a request and its possible answers. If members give different answers, the one
@@ -44,7 +44,7 @@ enum msg_type {
 	MSG_REQUEST,
 	MSG_NOT_MOUNTED,
 	MSG_CANNOT_WRITE,
-	MSG_WRITTEN,		/* the sender has replaced the marker since the request */
+	MSG_WRITTEN,		/* the sender has written a new marker for this request */
 };
 
 /* An answer is a copy of the request with another @type. */
@@ -53,7 +53,7 @@ struct check_msg {
 	uint64_t zero;
 	uint64_t recovery_seq;
 	uint64_t number;	/* the requester's sequence number for this request */
-	uint32_t requester;	/* index in the member list */
+	uint32_t requester;	/* the requesting node's index in the member list */
 	uint32_t type;
 	char ls_name[DLM_NAME_MAX + 8];
 };
@@ -74,7 +74,7 @@ struct request {
 struct answers {
 	uint64_t missing;	/* bitmap of the members that have not answered */
 	enum msg_type best;	/* the answer with the highest precedence so far */
-	uint32_t nodeid;	/* the first node that gave that answer */
+	uint32_t nodeid;	/* the first node that answered with @best */
 	/* for each member, its node ID if it has answered MSG_CANNOT_WRITE, or 0 */
 	uint32_t cannot_write[GROUP_NODES_MAX];
 };
@@ -117,12 +117,12 @@ static struct request requests[GROUP_NODES_MAX];
 static uint32_t nr_requests;
 
 static unsigned int nr_writes;		/* threads that are writing a marker */
-/* start of the first pending marker write, or completion of the latest write */
+/* when the latest marker write completed, or when a write began with no other write pending */
 static uint64_t writes_progress_ms;
 
 /*
- * The check of a local disk. Only the thread of @disk's lockspace uses @before, @request_at_ms and
- * @log_at_ms.
+ * The state of the check of a local disk. @before, @request_at_ms and @log_at_ms are used only by
+ * the thread of @disk's lockspace.
  */
 static struct {
 	const struct lockspace_disk *disk;	/* NULL if no check is in progress */
@@ -131,7 +131,7 @@ static struct {
 	struct answers answers;
 	/* a lockspace member that cannot answer because its vcs-dlmd is not running, or 0 */
 	uint32_t absent_nodeid;
-	struct disk_marker before;		/* as read before the request was sent */
+	struct disk_marker before;		/* the marker before the request was sent */
 	uint64_t request_at_ms, log_at_ms;
 } check;
 
@@ -158,8 +158,8 @@ static bool node_cannot_write_marker(const struct answers *answers, uint32_t nod
 }
 
 /*
- * A marker from a single node is enough to compare the disks. A node with a hung disk therefore
- * delays a mount only if no other node can write the marker.
+ * Decide the next step of the disk check. A marker from a single node is enough to compare the
+ * disks, so a node with a hung disk delays a mount only if no other node can write the marker.
  */
 static enum verdict decide_action_from_answers(const struct answers *answers)
 {
@@ -321,7 +321,7 @@ bool disk_check_write_is_hung(void)
 	return hung;
 }
 
-uint32_t disk_check_get_absent_node(void)
+uint32_t disk_check_node_without_daemon(void)
 {
 	uint32_t nodeid;
 
@@ -359,7 +359,7 @@ static void find_marker_writer_cb(const struct group_member *member, void *arg)
 /*
  * Return true if every other member of the lockspace's group has answered MSG_CANNOT_WRITE. Returns
  * false if the group cannot be read. A member does not answer at all if its daemon has exited or is
- * in a handover. Save the ID of such a member for disk_check_get_absent_node().
+ * in a handover. Save the ID of such a member for disk_check_node_without_daemon().
  */
 static bool no_peer_can_write_marker(const char *ls_name, const struct answers *answers,
 				     uint32_t local_nodeid)
@@ -386,7 +386,7 @@ static int log_disk_read_error(const struct lockspace_disk *disk)
  * A marker for an earlier request proves nothing, because its write may have been delayed. In the
  * meantime, the writer may have unmounted, and the other nodes may have mounted a different disk.
  */
-static bool marker_is_current(const struct disk_marker *marker)
+static bool marker_is_recent_enough(const struct disk_marker *marker)
 {
 	bool current;
 
@@ -411,7 +411,7 @@ static int verify_marker_is_on_disk(const struct lockspace_disk *disk, uint32_t 
 	if (!disk_marker_read(disk->device, &after))
 		return log_disk_read_error(disk);
 	if (memcmp(&after, &check.before, sizeof(after)))
-		return marker_is_current(&after) ? 0 : -EAGAIN;
+		return marker_is_recent_enough(&after) ? 0 : -EAGAIN;
 	disk_find_path(path, disk->device);
 	log_kmsg_error("%s: cannot mount: %s is not the disk that node %u has mounted; %s",
 		       disk->ls_name, path, nodeid, remedy);

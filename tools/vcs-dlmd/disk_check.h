@@ -36,9 +36,12 @@ void disk_check_init(const char *cluster, void (*wake)(void));
  * is in progress, 0 once @disk is admitted, or an error (already logged) that must fail the mount.
  */
 int disk_check_poll(struct lockspace_disk *disk);
-/* Admit @disk without a check. Used for a disk that the previous daemon has admitted. */
+/*
+ * Record @disk as verified without checking it, because the previous daemon has done so or the
+ * lockspace has no filesystem.
+ */
 void disk_check_add_admitted_disk(struct lockspace_disk *disk);
-/* Forget @disk, which need not have been admitted. */
+/* Unregister @disk, and abort its check if one is in progress. */
 void disk_check_remove_disk(struct lockspace_disk *disk);
 
 /* For the health thread */
@@ -52,6 +55,6 @@ bool disk_check_send_pending(struct vcs_listener *listener);
 /* Return true if marker writes for other nodes' mounts have made no progress for WRITE_HUNG_MS. */
 bool disk_check_write_is_hung(void);
 /* Return the ID of a node that delays a local mount because its vcs-dlmd is not running, or 0. */
-uint32_t disk_check_get_absent_node(void);
+uint32_t disk_check_node_without_daemon(void);
 
 #endif

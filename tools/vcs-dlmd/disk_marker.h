@@ -14,7 +14,7 @@
 
 struct disk_marker {
 	char magic[16];
-	/* The request that this marker answers; see struct request in disk_check.c. */
+	/* These two fields identify the request that this marker answers; see disk_check.c. */
 	uint64_t recovery_seq;
 	uint32_t position;
 	/* Makes the marker unique: @recovery_seq and @position repeat if the cluster re-forms. */

@@ -35,7 +35,7 @@ static void clear_members_cb(const char *ls_name, void *arg)
 	dlm_ls_clear_members(ls_name);
 }
 
-static void remove_spaces_and_comms(void)
+static void remove_configfs_entries(void)
 {
 	sysfs_walk_dirs(SPACES, clear_members_cb, NULL);
 	sysfs_walk_dirs(COMMS, remove_subdir, COMMS);
@@ -48,7 +48,7 @@ bool dlm_init_cluster(const char *cluster)
 		return false;
 	}
 	/* Remove the configfs entries that a previous daemon has left behind. */
-	remove_spaces_and_comms();
+	remove_configfs_entries();
 	return configfs_mkdir(CONFIG "/cluster") &&
 	       sysfs_write_str("1", CONFIG "/cluster/recover_callbacks") &&
 	       sysfs_write_str(cluster, CONFIG "/cluster/cluster_name");
@@ -56,7 +56,7 @@ bool dlm_init_cluster(const char *cluster)
 
 void dlm_remove_cluster(void)
 {
-	remove_spaces_and_comms();
+	remove_configfs_entries();
 	configfs_rmdir(CONFIG "/cluster");
 }
 
@@ -274,8 +274,8 @@ enum dlm_progress dlm_ls_recovery_stage(const char *ls_name)
 void dlm_ls_write_event_done(const char *ls_name, int err)
 {
 	/*
-	 * A refused lockspace stays in sysfs for a while. Give the lockspace a nonzero ID, so that
-	 * dlm_ls_is_new() returns false for it.
+	 * A lockspace whose join was refused stays in sysfs for a while. Give the lockspace a
+	 * nonzero ID, so that dlm_ls_is_new() returns false for it.
 	 */
 	if (err)
 		ls_write_attr(ls_name, "id", 1);

@@ -22,7 +22,7 @@ bool dlm_fix_is_loaded(void)
 	return dlm_version_has_direct_io_fix(version);
 }
 
-int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name)
+int refuse_mount_if_direct_io_in_use(const char *cluster, const char *ls_name)
 {
 	struct direct_io_state state;
 	int err = direct_io_query(cluster, &state);
@@ -32,7 +32,7 @@ int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name)
 			log_kmsg_error(ERROR_CANNOT_CHECK, ls_name, strerror(-err));
 		return err;
 	}
-	if (!state.claimant) /* safety.rst, D5 */
+	if (!state.claimant) /* no guest needs direct I/O (safety.rst, D5) */
 		return 0;
 	log_kmsg_error(ERROR_FIX_MISSING,
 		       ls_name, "install " DLM_FIX_PACKAGE " and reboot, or stop those guests");

@@ -16,6 +16,6 @@ bool dlm_fix_is_loaded(void);
  * lockspace's group, so repeat the check after the join. Returns 0, a transient error, or an error
  * (already logged) that must fail the mount.
  */
-int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name);
+int refuse_mount_if_direct_io_in_use(const char *cluster, const char *ls_name);
 
 #endif

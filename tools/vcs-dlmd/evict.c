@@ -76,7 +76,7 @@ static bool query_cluster(struct view *view)
 	return !vcs_client_call(client, parse_cluster_reply, view);
 }
 
-uint32_t evict_get_timeout_ms(void)
+uint32_t evict_callback_timeout_ms(void)
 {
 	struct view view = { 0 };
 
@@ -131,7 +131,10 @@ static void request_fence(const struct link *node, const char *reason)
 		log_text(LOG_ERR, "%s", vcs_client_error(client)->text);
 }
 
-/* Return the nodes to evict for the bad links in @to_resolve, or 0 if quorum would be lost. */
+/*
+ * Return the nodes to evict in order to eliminate the bad links in @to_resolve, or 0 if the
+ * eviction would lose quorum.
+ */
 static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 			       const uint64_t *to_resolve)
 {
@@ -160,9 +163,12 @@ static bool all_nodes_are_members(const struct view *view)
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
 
-/* Request fencing of @victims if this node has the lowest index of the nodes not in @victims. */
-static void fence_victims_if_first_survivor(const struct view *view, size_t local, uint64_t victims,
-					    const char *reason)
+/*
+ * Request fencing of @victims. Only the surviving node with the lowest index sends the requests; on
+ * all other nodes, do nothing.
+ */
+static void fence_victims_if_lowest_survivor(const struct view *view, size_t local,
+					     uint64_t victims, const char *reason)
 {
 	if ((victims & BIT(local)) || (~victims & (BIT(local) - 1)))
 		return;
@@ -199,7 +205,7 @@ void evict_partitioned_nodes(const struct link *nodes, size_t nr, size_t local,
 	}
 	snprintf(reason, sizeof(reason), "its DLM connections on TCP port %d are stalled",
 		 REACH_PORT);
-	fence_victims_if_first_survivor(&view, local, victims, reason);
+	fence_victims_if_lowest_survivor(&view, local, victims, reason);
 }
 
 void evict_deadlocked_node(const struct link *nodes, size_t nr, size_t local, size_t index)
@@ -213,5 +219,5 @@ void evict_deadlocked_node(const struct link *nodes, size_t nr, size_t local, si
 	/* If no other node runs the DLM, no peer will fence this node. Exit to force a reboot. */
 	if (nr == 1)
 		fatal_error(cluster, reason);
-	fence_victims_if_first_survivor(&view, local, BIT(index), reason);
+	fence_victims_if_lowest_survivor(&view, local, BIT(index), reason);
 }

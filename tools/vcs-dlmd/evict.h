@@ -11,7 +11,7 @@
 /* Connect to the core. Returns false after logging an error. */
 bool evict_init(const char *cluster);
 /* Return the cluster's callback timeout, or UINT32_MAX if it is unknown. */
-uint32_t evict_get_timeout_ms(void);
+uint32_t evict_callback_timeout_ms(void);
 /*
  * Evict nodes to resolve broken links, unless the survivors would lose quorum. All nodes call this
  * with the same bitmaps (see partition_choose_victims()), but only one node requests the fences.

@@ -25,7 +25,7 @@
 #include "failover_route.h"
 #include "thread.h"
 
-#define REFRESH_MS	2000	/* interval for reading the links and renewing the routes */
+#define REFRESH_MS	2000	/* interval for refreshing the link configuration and routes */
 /*
  * Minimum interval between log messages for one peer. If all links to a peer lose packets, its
  * traffic moves often.
@@ -36,7 +36,7 @@
 struct peer {
 	struct node_links links;	/* only links that the local node also has */
 	struct failover_choice choice;
-	unsigned int replied;		/* bitmap of links, for the current round */
+	unsigned int replied;		/* bitmap of links that replied in this ping round */
 	unsigned int unroutable;	/* bitmap of links through which the kernel cannot route */
 	bool is_applied;		/* the route for @choice was set since the last refresh */
 	uint64_t logged_ms;
@@ -50,7 +50,7 @@ static struct cluster_links config;
 static struct node_links local;
 static struct peer peers[VCS_NODELIST_MAX_NODES];	/* indexed like config.nodes */
 static struct ping_socket sockets[VCS_LINKS_MAX];
-static uint32_t round_id;		/* the current round of pings */
+static uint32_t round_id;		/* sequence number of the current ping round */
 
 _Static_assert(VCS_NODELIST_MAX_NODES <= 64, "ping_receive() returns one bit for each peer");
 
@@ -78,7 +78,7 @@ static void record_ping_replies(unsigned int link)
 
 /* Routing */
 
-static bool peer_log_ratelimit(struct peer *peer)
+static bool peer_ratelimit_allows_log(struct peer *peer)
 {
 	if (peer->logged_ms && now_ms() - peer->logged_ms < LOG_INTERVAL_MS)
 		return false;
@@ -86,7 +86,7 @@ static bool peer_log_ratelimit(struct peer *peer)
 	return true;
 }
 
-static int peer_route_over_chosen_link(const struct peer *peer)
+static int peer_apply_route(const struct peer *peer)
 {
 	const struct link_addr *addr = peer->links.addr;
 
@@ -124,17 +124,17 @@ static void peer_end_ping_round(struct peer *peer)
 	failover_choose_link(&peer->choice, usable);
 	if (peer->choice.link == old && peer->is_applied)
 		return;
-	ret = peer_route_over_chosen_link(peer);
+	ret = peer_apply_route(peer);
 	peer->is_applied = !ret;
 	if (!ret && peer->choice.link != old)
 		failover_drop_queued_packets(&local.addr[old], &peer->links.addr[old]);
 	if (ret)
 		peer->unroutable |= 1U << peer->choice.link;
-	if (ret && peer_log_ratelimit(peer))
+	if (ret && peer_ratelimit_allows_log(peer))
 		log_text(LOG_ERR,
 			 "cannot route the DLM's traffic to node %u over link %u: %s; see \"vcsctl check\"",
 			 peer->links.nodeid, peer->choice.link, strerror(-ret));
-	else if (!ret && peer->choice.link != old && peer_log_ratelimit(peer))
+	else if (!ret && peer->choice.link != old && peer_ratelimit_allows_log(peer))
 		log_text(LOG_NOTICE,
 			 "the DLM's traffic to node %u has moved from link %u to link %u",
 			 peer->links.nodeid, old, peer->choice.link);
@@ -174,7 +174,7 @@ static struct node_links links_shared_with_peer(const struct node_links *self,
 static void peer_set_links(struct peer *peer, const struct node_links *links)
 {
 	peer->is_applied = false;
-	/* Retry rejected routes: their interface may have been down only briefly. */
+	/* Retry the links whose route the kernel rejected: the interface may be up again. */
 	peer->unroutable = 0;
 	if (memcmp(&peer->links, links, sizeof(*links)))
 		*peer = (struct peer){ .links = *links };
@@ -232,7 +232,10 @@ static void apply_config(void)
 
 static void refresh_config(void)
 {
-	/* After this node has left, the DLM needs its routes until the last lockspace is gone. */
+	/*
+	 * After this node has left the cluster, keep the routes until the DLM's last lockspace is
+	 * gone.
+	 */
 	if (!cluster_links_update(&config, client, cluster)) {
 		if (!dlm_has_lockspaces())
 			memset(&config, 0, sizeof(config));

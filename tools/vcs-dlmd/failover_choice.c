@@ -55,7 +55,7 @@ static unsigned int alternative_links(const struct failover_choice *choice, unsi
 {
 	unsigned int others = replied & ~(1U << choice->link);
 
-	/* Include the links that have failed a TCP test only while the DLM is stalled. */
+	/* Links that have failed a TCP test are candidates only while the DLM is stalled. */
 	return choice->is_stalled ? others : others & ~choice->rejected;
 }
 

@@ -32,7 +32,7 @@ struct failover_choice {
 	unsigned int link;
 	/* Bitmap of the links, other than @link, that failed the TCP test when last used. */
 	unsigned int rejected;
-	/* For each link, how many rounds are left until its last lost probe is forgotten. */
+	/* Per link: set to FAILBACK_ROUNDS when a probe is lost, and decremented on each reply. */
 	uint16_t penalty[VCS_LINKS_MAX];
 	/*
 	 * Rounds until the next TCP test, or 0 if none is scheduled. A round counts only if the

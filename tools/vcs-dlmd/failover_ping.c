@@ -15,7 +15,7 @@
 #include <unistd.h>
 #include "failover_ping.h"
 
-/* Pings to a node that is down occupy the socket's buffer until ARP gives up. */
+/* The send buffer is large because pings to a node that is down stay in it until ARP times out. */
 #define SEND_BUFFER	(8 << 20)
 /* Limit for one call of ping_receive(), so that a flood on one link cannot starve the others. */
 #define RECEIVE_BUDGET	1024

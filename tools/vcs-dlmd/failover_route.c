@@ -47,8 +47,8 @@ static struct nl_msg *rtnl_msg_new(int type, int flags, void *header, size_t len
 }
 
 /*
- * Send and free @msg. Returns 0, a negative errno, or the state of a requested neighbour. This
- * avoids libnl's send functions, which map the kernel's errno to a few generic codes.
+ * Send and free @msg. Returns 0, a negative errno, or the neighbour's NUD state for RTM_GETNEIGH.
+ * This avoids libnl's send functions, which map the kernel's errno to a few generic codes.
  */
 static int rtnl_msg_send(struct nl_msg *msg)
 {
@@ -76,12 +76,12 @@ static int rtnl_msg_send(struct nl_msg *msg)
 }
 
 /* The buffer of a message is a page, so adding these few attributes cannot fail. */
-static void put_addr(struct nl_msg *msg, int type, const struct link_addr *addr)
+static void put_addr_attr(struct nl_msg *msg, int type, const struct link_addr *addr)
 {
 	nla_put(msg, type, link_addr_len(addr), &addr->addr);
 }
 
-static void put_gateway(struct nl_msg *msg, int family, const struct link_addr *gateway)
+static void put_gateway_attr(struct nl_msg *msg, int family, const struct link_addr *gateway)
 {
 	struct {
 		__kernel_sa_family_t family;
@@ -89,7 +89,7 @@ static void put_gateway(struct nl_msg *msg, int family, const struct link_addr *
 	} via = { .family = gateway->family };
 
 	if (gateway->family == family) {
-		put_addr(msg, RTA_GATEWAY, gateway);
+		put_addr_attr(msg, RTA_GATEWAY, gateway);
 		return;
 	}
 	memcpy(via.addr, &gateway->addr, sizeof(via.addr));
@@ -110,9 +110,9 @@ static int change_route(int type, int flags, const struct link_addr *peer,
 	if (!msg)
 		return -ENOMEM;
 	nla_put_u32(msg, RTA_TABLE, TABLE);
-	put_addr(msg, RTA_DST, peer);
+	put_addr_attr(msg, RTA_DST, peer);
 	if (via)
-		put_gateway(msg, peer->family, via);
+		put_gateway_attr(msg, peer->family, via);
 	return rtnl_msg_send(msg);
 }
 
@@ -130,7 +130,7 @@ static int change_rule(int type, int flags, const struct link_addr *peer)
 	nla_put_u32(msg, FRA_PRIORITY, RULE_PRIORITY);
 	nla_put_u32(msg, FRA_TABLE, TABLE);
 	nla_put_u8(msg, FRA_IP_PROTO, IPPROTO_TCP);
-	put_addr(msg, FRA_DST, peer);
+	put_addr_attr(msg, FRA_DST, peer);
 	return rtnl_msg_send(msg);
 }
 
@@ -185,7 +185,7 @@ static int send_neighbour_request(int type, const char *interface, const struct 
 
 	if (!msg)
 		return -ENOMEM;
-	put_addr(msg, NDA_DST, addr);
+	put_addr_attr(msg, NDA_DST, addr);
 	return rtnl_msg_send(msg);
 }
 
@@ -219,7 +219,7 @@ static int change_loopback_address(int type, int flags, const struct link_addr *
 
 	if (!msg)
 		return -ENOMEM;
-	put_addr(msg, IFA_LOCAL, addr);
+	put_addr_attr(msg, IFA_LOCAL, addr);
 	if (addr->family == AF_INET)
 		nla_put_string(msg, IFA_LABEL, "lo:vcs");
 	else

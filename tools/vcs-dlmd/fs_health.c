@@ -34,7 +34,7 @@
  * covers the rest of a sampling interval on this node, two samples on the other node, and a margin.
  */
 #define HOLD_MS		3500
-/* Enough for the core's limit of 128 groups, each with a filesystem on a disk with 15 paths. */
+/* Maximum number of monitored devices: 128 filesystems (the core's limit) with 15 paths each. */
 #define DISKS_MAX	2048
 
 enum { READS, WRITES, LOG_FLUSH, IO_KINDS };
@@ -172,7 +172,7 @@ static void check_disk_for_hung_io(struct disk_state *disk, const char *gfs2)
 	/* The counters omit I/O that multipath has queued, so also check for a hung log flush. */
 	hung |= detect_hung_io(&disk->io[LOG_FLUSH],
 			       counters.reads_completed + counters.writes_completed,
-			       gfs2 && gfs2_log_is_locked(gfs2), now);
+			       gfs2 && gfs2_log_flush_lock_is_held(gfs2), now);
 	/*
 	 * Reads and data writes that are queued for lack of a usable path appear in no counter. So
 	 * treat a blocked or missing path as a hang, even if no request is known to be waiting.

@@ -137,7 +137,7 @@ bool gfs2_freeze_is_unfinished(const char *cluster, const char *ls_name)
 	       gfs2_read_status(cluster, ls_name, "FS Frozen:") == 0;
 }
 
-bool gfs2_log_is_locked(const char *dir)
+bool gfs2_log_flush_lock_is_held(const char *dir)
 {
 	static const char key[] = "sd_log_flush_lock:";
 	const char *line;
@@ -148,21 +148,21 @@ bool gfs2_log_is_locked(const char *dir)
 	return line && atoi(line + strlen(key));
 }
 
-static void add_locked_log_to_bitmap(const char *table_name, void *arg)
+static void set_bit_if_log_flush_lock_held(const char *table_name, void *arg)
 {
 	uint64_t *locked = arg;
 	char dir[PATH_LEN];
 
 	snprintf(dir, sizeof(dir), GFS2_ROOT "/%s", table_name);
-	if (gfs2_log_is_locked(dir))
+	if (gfs2_log_flush_lock_is_held(dir))
 		*locked |= 1ull << crc32(0, (const Bytef *)table_name, strlen(table_name)) % 64;
 }
 
-uint64_t gfs2_get_locked_logs(void)
+uint64_t gfs2_log_flush_lock_bitmap(void)
 {
 	uint64_t locked = 0;
 
-	sysfs_walk_dirs(GFS2_ROOT, add_locked_log_to_bitmap, &locked);
+	sysfs_walk_dirs(GFS2_ROOT, set_bit_if_log_flush_lock_held, &locked);
 	return locked;
 }
 

@@ -29,16 +29,16 @@ struct disk_activity {
 
 bool disk_get_activity(dev_t device, struct disk_activity *activity);
 /* Return true during a log flush, replay or transaction. @dir is the filesystem's sysfs path. */
-bool gfs2_log_is_locked(const char *dir);
+bool gfs2_log_flush_lock_is_held(const char *dir);
 /*
- * Call gfs2_log_is_locked() for all GFS2 filesystems on this node. Returns the results as a bitmap
- * that is indexed by a hash of the filesystem's name.
+ * Call gfs2_log_flush_lock_is_held() for all GFS2 filesystems on this node. Returns the results as
+ * a bitmap that is indexed by a hash of the filesystem's name.
  */
-uint64_t gfs2_get_locked_logs(void);
+uint64_t gfs2_log_flush_lock_bitmap(void);
 
 enum gfs2_withdrawal {
 	GFS2_NOT_WITHDRAWN,
-	/* before the mount had opened its journal, and so before any write */
+	/* withdrew early in the mount, before any write */
 	GFS2_WITHDRAWN_IN_MOUNT,
 	GFS2_WITHDRAWN_IN_USE,
 };

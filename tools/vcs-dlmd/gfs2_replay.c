@@ -117,7 +117,7 @@ static uint32_t crc32c(const uint8_t *data, size_t len)
 	return crc;
 }
 
-static uint32_t header_hash(const struct gfs2_log_header *header)
+static uint32_t log_header_hash(const struct gfs2_log_header *header)
 {
 	struct gfs2_log_header copy = *header;
 
@@ -125,7 +125,7 @@ static uint32_t header_hash(const struct gfs2_log_header *header)
 	return crc32(0, (const Bytef *)&copy, offsetof(struct gfs2_log_header, lh_crc));
 }
 
-static uint32_t header_crc(const struct gfs2_log_header *header, size_t size)
+static uint32_t log_header_crc(const struct gfs2_log_header *header, size_t size)
 {
 	size_t from = offsetof(struct gfs2_log_header, lh_nsec);
 
@@ -138,9 +138,9 @@ static bool is_valid_log_header(const struct replay_ctx *ctx, uint32_t blk, cons
 
 	return layout_block_has_type(block, GFS2_METATYPE_LH) &&
 	       be32toh(header->lh_blkno) == blk &&
-	       be32toh(header->lh_hash) == header_hash(header) &&
+	       be32toh(header->lh_hash) == log_header_hash(header) &&
 	       (!header->lh_crc || be32toh(header->lh_crc) ==
-				   header_crc(header, ctx->layout.block_size));
+				   log_header_crc(header, ctx->layout.block_size));
 }
 
 /* Find the first log header in [@blk, @end). Returns false on an I/O error. */
@@ -408,12 +408,12 @@ static const char *write_clean_log_header(struct replay_ctx *ctx, unsigned int j
 	header->lh_sequence = htobe64(ctx->head.sequence + 1);
 	header->lh_flags = htobe32(GFS2_LOG_HEAD_UNMOUNT | GFS2_LOG_HEAD_RECOVERY);
 	header->lh_blkno = htobe32(blk);
-	header->lh_hash = htobe32(header_hash(header));
+	header->lh_hash = htobe32(log_header_hash(header));
 	header->lh_nsec = htobe32(now.tv_nsec);
 	header->lh_sec = htobe64(now.tv_sec);
 	header->lh_addr = htobe64(block);
 	header->lh_jinode = htobe64(ctx->journal.inode);
-	header->lh_crc = htobe32(header_crc(header, ctx->layout.block_size));
+	header->lh_crc = htobe32(log_header_crc(header, ctx->layout.block_size));
 	return block && disk->sync(disk) &&
 	       disk->write(disk, &write, 1, ctx->layout.block_size) &&
 	       disk->sync(disk) ? NULL : write_error;

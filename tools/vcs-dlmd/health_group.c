@@ -66,14 +66,14 @@ struct health_report {
 	uint64_t lossy;		/* peers to which the sender has significant packet loss */
 	uint64_t suspects;	/* nodes that the sender suspects of causing link faults */
 	uint32_t delayed_by_loss;	/* boolean: packet loss delays the sender's DLM */
-	uint16_t stall;		/* enum stall: why the sender stalls a filesystem */
+	uint16_t stall;		/* enum stall: the sender's current stall cause */
 	uint16_t stall_expired;	/* boolean: deadlocked long enough for an eviction */
 	uint64_t resets_pending;	/* nodes whose DLM connection the sender has yet to reset */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned int users;		/* number of local lockspaces */
-/* the last lockspace is gone, so leave the health group even if a new mount has begun */
+/* set when the last lockspace is gone: leave the health group, and rejoin for any new mount */
 static bool rejoin_needed;
 static int join_status = -EAGAIN;	/* see health_group_admission_status() */
 static bool is_member;
@@ -93,13 +93,13 @@ static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static struct health_report reports[GROUP_NODES_MAX];
 static uint64_t next_check_ms;		/* time of the next health check */
-static struct health_report local_report;	/* latest report, maybe not yet sent */
+static struct health_report local_report;	/* this node's latest report, possibly unsent */
 static bool reports_changed;		/* a report arrived after the last publish_stall_cause() */
 static uint64_t last_report_ms;
 static struct vcs_recovery_id recovery;	/* the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static uint64_t finished_ms;		/* when the recovery finished */
-/* nodes whose DLM connection must still be reset; the last value sent is in local_report */
+/* nodes whose DLM connection this node has yet to reset; local_report has the last sent value */
 static uint64_t resets_pending;
 
 /*
@@ -128,7 +128,7 @@ static enum {
 	PHASE_RUNNING,
 } phase;
 
-static void set_group_member_flag(bool value)
+static void set_health_group_membership(bool value)
 {
 	pthread_mutex_lock(&lock);
 	is_member = value;
@@ -145,7 +145,7 @@ static void set_join_status(int value)
 
 /* Group callbacks */
 
-static void on_stop(struct vcs_listener *l, void *arg)
+static void on_health_group_stop(struct vcs_listener *l, void *arg)
 {
 	(void)arg;
 	phase = PHASE_STOPPED;
@@ -188,7 +188,8 @@ static void update_absent_nodes(const struct vcs_change *change)
 			absent[i] = absent[--nr_absent];
 }
 
-static void on_start(struct vcs_listener *l, const struct vcs_change *change, void *arg)
+static void on_health_group_start(struct vcs_listener *l, const struct vcs_change *change,
+				  void *arg)
 {
 	static struct link old[GROUP_NODES_MAX];
 	bool after_handover = !nr_links && !health_group_admission_status();
@@ -249,7 +250,7 @@ static void reset_new_node_conns(void)
  * Called when all members have sent their report. Reject the new nodes that have a broken link, and
  * begin to reset the DLM connections to the new nodes.
  */
-static void reject_or_reconnect_new_nodes(void)
+static void reject_new_nodes_or_reset_conns(void)
 {
 	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, older_daemons = 0, rejected;
 	size_t i;
@@ -283,7 +284,7 @@ static void reject_or_reconnect_new_nodes(void)
 	resets_pending &= ~older_daemons;
 }
 
-static void on_finish(struct vcs_listener *l, void *arg)
+static void on_health_group_finish(struct vcs_listener *l, void *arg)
 {
 	(void)l;
 	(void)arg;
@@ -291,7 +292,10 @@ static void on_finish(struct vcs_listener *l, void *arg)
 	phase = PHASE_RUNNING;
 }
 
-/* Fill the arrays with each node's reported link bitmaps. Returns all nodes that are suspected. */
+/*
+ * Copy the link bitmaps from each node's health report into the arrays. Returns the bitmap of nodes
+ * that any report suspects of causing link faults.
+ */
 static uint64_t collect_link_reports(const struct health_report *own, uint64_t *impaired,
 				     uint64_t *broken, uint64_t *expired)
 {
@@ -342,8 +346,8 @@ static void update_conn_reset_tokens(void)
 				  reports[i].claims & BIT(local));
 }
 
-static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data,
-		       size_t len, void *arg)
+static void on_health_group_message(struct vcs_listener *l, uint32_t nodeid, const void *data,
+				    size_t len, void *arg)
 {
 	struct health_report new = { 0 };
 	size_t i;
@@ -370,7 +374,7 @@ static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data
 	unreported &= ~BIT(i);
 	if (unreported)
 		return;
-	reject_or_reconnect_new_nodes();
+	reject_new_nodes_or_reset_conns();
 	phase = PHASE_SEND_DONE;
 }
 
@@ -386,7 +390,7 @@ static void fail_waiting_mounts(int error, const char *reason)
  * reboot unless it is in a lockspace.) If this node was rejected but already has lockspaces, it
  * tries to rejoin the health group instead.
  */
-static void on_ended(struct vcs_listener *l, int error, void *arg)
+static void on_health_group_ended(struct vcs_listener *l, int error, void *arg)
 {
 	(void)arg;
 	phase = PHASE_STOPPED;
@@ -397,7 +401,7 @@ static void on_ended(struct vcs_listener *l, int error, void *arg)
 		fail_waiting_mounts(error, vcs_listener_error(l)->text);
 }
 
-/* The group has no state to recover, so after a handover the daemon simply joins again. */
+/* The health group has no state to recover, so after a handover the daemon simply rejoins. */
 static const struct vcs_listener_options options = {
 	.size = sizeof(options),
 	.level = VCS_LEVEL_LOCK,
@@ -407,11 +411,11 @@ static const struct vcs_listener_options options = {
 
 static const struct vcs_listener_ops ops = {
 	.size = sizeof(ops),
-	.stop = on_stop,
-	.start = on_start,
-	.finish = on_finish,
-	.message = on_message,
-	.ended = on_ended,
+	.stop = on_health_group_stop,
+	.start = on_health_group_start,
+	.finish = on_health_group_finish,
+	.message = on_health_group_message,
+	.ended = on_health_group_ended,
 };
 
 /* The health thread */
@@ -426,7 +430,7 @@ static void leave_group(void)
 	listener = NULL;
 	is_rejected = false;
 	phase = PHASE_STOPPED;
-	set_group_member_flag(false);
+	set_health_group_membership(false);
 }
 
 static void join_group(bool admitted)
@@ -440,11 +444,11 @@ static void join_group(bool admitted)
 	 */
 	if (!admitted)
 		lock_deadlock_reset();
-	set_group_member_flag(true);
+	set_health_group_membership(true);
 	ret = vcs_register_listener(&listener, cluster, DLM_HEALTH_GROUP, &options, &ops, NULL, &e);
 	if (!ret)
 		return;
-	set_group_member_flag(false);
+	set_health_group_membership(false);
 	if (!is_transient_error(ret) && !admitted)
 		fail_waiting_mounts(ret, e.text);
 }
@@ -476,7 +480,9 @@ static void dispatch_group_events(void)
 		leave_group();
 }
 
-/* Send @own to the health group. Returns false if the caller must retry later. */
+/*
+ * Send this node's report, @own, to the health group. Returns false if the caller must retry later.
+ */
 static bool send_health_report(const struct health_report *own, struct vcs_recovery_id id)
 {
 	if (is_transient_error(vcs_listener_send(listener, id, own, sizeof(*own))))
@@ -551,7 +557,7 @@ static void advance_recovery(void)
  * Retry the pending resets of DLM connections to new nodes, and report the progress to the group.
  * Returns false if the caller must retry.
  */
-static bool continue_conn_resets(void)
+static bool retry_pending_conn_resets(void)
 {
 	struct health_report own = local_report;
 
@@ -565,7 +571,7 @@ static bool continue_conn_resets(void)
 }
 
 /* Return the ID of a member that has yet to reset its DLM connection to this node, or 0. */
-static uint32_t find_node_with_pending_reset(void)
+static uint32_t find_node_with_pending_conn_reset(void)
 {
 	for (size_t i = 0; i < nr_links; i++)
 		if (reports[i].resets_pending & BIT(local))
@@ -600,7 +606,7 @@ static bool try_admit_local_node(void)
 	uint32_t missing = 0;
 	int err;
 
-	if (!admission_is_pending() || find_node_with_pending_reset())
+	if (!admission_is_pending() || find_node_with_pending_conn_reset())
 		return true;
 	err = group_members_walk(cluster, find_missing_daemon_cb, &missing);
 	if (is_transient_error(err) || (!err && missing))
@@ -650,8 +656,8 @@ static uint32_t find_node_without_daemon(void)
 		else if (now_ms() - absent[i].since_ms >= ABSENT_MS &&
 			 evict_find_cluster_members(&absent[i], 1))
 			return absent[i].nodeid;
-	/* A peer's vcs-dlmd may also have exited before this node joined the health group. */
-	return disk_check_get_absent_node();
+	/* Also check for a peer whose vcs-dlmd exited before this node joined the health group. */
+	return disk_check_node_without_daemon();
 }
 
 /* Publish the cause of a stall for "vcsctl status". */
@@ -670,7 +676,7 @@ static void publish_stall_cause(void)
 
 	if (admission_is_pending() && now_ms() - finished_ms >= BRIEF_STALL_MS) {
 		group_members_walk(cluster, find_missing_daemon_cb, &exited);
-		recovering = find_node_with_pending_reset();
+		recovering = find_node_with_pending_conn_reset();
 	}
 	if (nodeid)
 		snprintf(text, sizeof(text), "tcp:%u", nodeid);
@@ -724,7 +730,7 @@ static bool check_links(struct health_report *own)
 	links_update_fault_state(links, nr_links, local, loss_delays_dlm);
 
 	members = evict_find_cluster_members(links, nr_links);
-	timeout_ms = evict_get_timeout_ms();
+	timeout_ms = evict_callback_timeout_ms();
 	for (i = 0; i < nr_links; i++) {
 		/* Restart the link's eviction timeout while the peer is not a cluster member. */
 		if (!(members & BIT(i)))
@@ -756,7 +762,10 @@ static void check_filesystems(struct health_report *own)
 	 */
 	if (lock_deadlock_was_logged() && health == STALL_NONE)
 		health = STALL_DLM_DEADLOCK;
-	/* Check the marker writes too: disk statistics omit writes that multipath has queued. */
+	/*
+	 * Check for hung disk marker writes too: disk statistics omit writes that multipath has
+	 * queued.
+	 */
 	if (disk_check_write_is_hung())
 		health = STALL_DISK;
 	/* A replay that looks deadlocked may just be waiting for a broken link. */
@@ -774,7 +783,7 @@ static void check_filesystems(struct health_report *own)
 		own->stall = health;
 	own->stall_expired = stall == STALL_DEADLOCK &&
 			     timeout_is_nearly_expired(now - since_ms + STALL_WINDOW_MS,
-						       evict_get_timeout_ms());
+						       evict_callback_timeout_ms());
 }
 
 static void run_health_check(void)
@@ -806,7 +815,7 @@ static void run_health_check(void)
 	 * skipped last time to preserve quorum.
 	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
-	    (own.expired && now_ms() - last_report_ms >= evict_get_timeout_ms()))
+	    (own.expired && now_ms() - last_report_ms >= evict_callback_timeout_ms()))
 		send_health_report(&own, VCS_NO_RECOVERY);
 }
 
@@ -838,7 +847,7 @@ static int poll_timeout_ms(void)
 		return next_check_ms > now ? next_check_ms - now : 0;
 	if (dlm_is_shutting_down())
 		return CHECK_MS;
-	/* Use no timeout if there is nothing to do until the next group callback or mount. */
+	/* Wait indefinitely if there is nothing to do until the next group callback or mount. */
 	if (!listener)
 		return should_join ? RETRY_MS : -1;
 	if (phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS || phase == PHASE_WAIT_FINISH)
@@ -863,7 +872,7 @@ static void wait_for_events(int timeout_ms)
 /* Run admission, health checks and reconnects. Returns false if the caller must retry soon. */
 static bool run_periodic_work(void)
 {
-	bool is_done = continue_conn_resets();
+	bool is_done = retry_pending_conn_resets();
 
 	is_done &= try_admit_local_node();
 	if (now_ms() >= next_check_ms) {

@@ -155,7 +155,10 @@ static void *heartbeat_thread(void *arg)
 	return NULL;
 }
 
-/* If the thread cannot be started for lack of memory, the next heartbeat_update() tries again. */
+/*
+ * Start the heartbeat thread of @entry. If that fails for lack of memory, the next
+ * heartbeat_update() tries again.
+ */
 static void heartbeat_start_thread_locked(struct heartbeat_disk *entry)
 {
 	entry->has_thread = !thread_start(heartbeat_thread, entry, DISK_THREAD_STACK);
@@ -191,7 +194,10 @@ void heartbeat_update(const char *name)
 	next_update_ms = now + UPDATE_MS;
 	if (!cluster)
 		cluster = name;
-	/* Keep the last known ID, because a node that has left may still have GFS2 mounted. */
+	/*
+	 * Keep the last known node ID, because a node that has left the cluster may still have GFS2
+	 * mounted.
+	 */
 	local_nodeid = read_cluster_attr("local_node") ?: local_nodeid;
 	if (!cluster_may_be_partitioned())
 		start_at_ms = now + START_DELAY_MS;

@@ -127,7 +127,7 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 	orphans->excess_members = false;
 }
 
-static const char *orphans_replay_on_disk(const struct orphans *orphans)
+static const char *orphans_open_disk_and_replay(const struct orphans *orphans)
 {
 	struct replay_stats stats;
 	const char *error;
@@ -137,14 +137,14 @@ static const char *orphans_replay_on_disk(const struct orphans *orphans)
 		return "cannot open the disk for writing";
 	error = gfs2_replay_unused_journals(&disk, orphans->used, &stats);
 	disk_close(&disk);
-	/* The first mount of a clean filesystem is not worth a message. */
+	/* Log the result, except for the first mount of a clean filesystem. */
 	if (!error && (stats.journals || orphans->seen_failure || orphans->results_requested))
 		log_text(LOG_NOTICE, "%s: replayed %u journals of failed nodes (%u blocks)",
 			 orphans->ls_name, stats.journals, stats.blocks);
 	return error;
 }
 
-bool orphans_request_and_poll_jids(struct orphans *orphans)
+bool orphans_collect_journal_ids(struct orphans *orphans)
 {
 	orphans->jids_requested = true;
 	return !orphans->nr_unreported;
@@ -158,7 +158,7 @@ bool orphans_should_replay(const struct orphans *orphans)
 
 void orphans_replay(struct orphans *orphans)
 {
-	const char *error = orphans_replay_on_disk(orphans);
+	const char *error = orphans_open_disk_and_replay(orphans);
 
 	if (error && (orphans->result != REPLAY_FAILED || error != orphans->error))
 		log_text(LOG_WARNING, "%s: cannot replay the journals on this node: %s",
@@ -187,7 +187,7 @@ void orphans_request_peer_replay(struct orphans *orphans)
 	orphans->results_requested = true;
 }
 
-bool orphans_results_are_pending(const struct orphans *orphans)
+bool orphans_replay_results_pending(const struct orphans *orphans)
 {
 	return orphans->results_requested && orphans->nr_missing_results;
 }

@@ -73,7 +73,7 @@ struct orphans {
 	const char *cluster;
 	const char *ls_name;
 	struct vcs_listener *listener;
-	unsigned int journals;	/* GFS2 knows of at least this many journals; 0 if unknown */
+	unsigned int journals;	/* journal count at mount time; 0 if unknown */
 	bool seen_excess;	/* the member count has exceeded @journals at some time */
 	bool seen_failure;	/* some member has failed since this node joined */
 	enum replay_need need;
@@ -92,7 +92,7 @@ struct orphans {
 	bool result_sent;
 	size_t nr_missing_results;
 	bool any_succeeded;	/* some member has reported REPLAY_SUCCEEDED */
-	bool any_resumed;	/* some member has reported @has_resumed */
+	bool any_resumed;	/* some member has reported that its GFS2 resumed locking */
 	bool unsent_excess;	/* MSG_EXCESS_MEMBERS must still be sent */
 	bool excess_members;	/* a member has sent MSG_EXCESS_MEMBERS */
 };
@@ -101,7 +101,7 @@ struct orphans {
 bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
-bool orphans_request_and_poll_jids(struct orphans *orphans);
+bool orphans_collect_journal_ids(struct orphans *orphans);
 /*
  * Return true if this node has not yet tried to replay the orphaned journals in this recovery, and
  * either this node or another member needs that replay.
@@ -121,11 +121,11 @@ bool orphans_need_peer_replay(const struct orphans *orphans);
 bool orphans_gfs2_resumed_on_any_node(const struct orphans *orphans);
 /*
  * Ask all members to replay the orphaned journals. The caller must keep the DLM stopped while
- * orphans_results_are_pending() returns true.
+ * orphans_replay_results_pending() returns true.
  */
 void orphans_request_peer_replay(struct orphans *orphans);
 /* Return true if a replay by all members was requested, and some results are still missing. */
-bool orphans_results_are_pending(const struct orphans *orphans);
+bool orphans_replay_results_pending(const struct orphans *orphans);
 /* Return true if all members have tried the replay, and the local retry interval has elapsed. */
 bool orphans_should_retry_replay(const struct orphans *orphans);
 void orphans_receive(struct orphans *orphans, const void *data, size_t len);

@@ -213,7 +213,10 @@ static void link_update_fault_state(struct link *link, const char *reason)
 	else
 		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) is reachable again",
 			 REACH_PORT, link->nodeid, link->host);
-	/* Restart the eviction timeout, unless the link still has the earlier network fault. */
+	/*
+	 * Restart the eviction timeout, unless the link was already broken and the network is still
+	 * faulty.
+	 */
 	if (!link->fault || network_ok) {
 		link->since_ms = now;
 		link->token_used = false;
@@ -221,7 +224,10 @@ static void link_update_fault_state(struct link *link, const char *reason)
 	link->fault = reason;
 }
 
-/* Return true if two consecutive checks found no connection. One such check can be normal. */
+/*
+ * Return true if at least two consecutive checks found no DLM connection on @link. A single such
+ * check does not indicate a fault.
+ */
 static bool link_conn_is_missing(const struct link *link)
 {
 	return link->missed > 1;

@@ -84,7 +84,7 @@ struct link {
 	uint64_t since_ms;		/* when the fault was first seen */
 	uint64_t last_ms;		/* when the fault was last seen */
 	bool is_needed;			/* the peer is a member of a local lockspace */
-	/* The DLM still has the address of the peer's earlier incarnation; not monitored. */
+	/* The DLM still has the address of the peer's previous incarnation, so skip this link. */
 	bool addr_is_stale;
 	unsigned int missed;		/* consecutive checks that found no connection */
 	struct reset_token token;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The list of lockspaces: their creation and removal, the main thread's calls, and the handover. */
+/*
+ * Maintains the list of lockspaces: creates and removes them, handles the main thread's events and
+ * queries, and saves and restores the list in a handover.
+ */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -32,7 +35,10 @@ static bool ls_is_adding_node_locked(const struct lockspace *ls, uint64_t incarn
 	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
 }
 
-/* Return true if any lockspace is adding @incarnation, or @has finds it in the member list. */
+/*
+ * Return true if @has finds @incarnation in the member list of any lockspace, or if a lockspace is
+ * about to add @incarnation.
+ */
 static bool any_lockspace_has_node(bool (*has)(const struct member_list *, uint64_t),
 				   uint64_t incarnation)
 {
@@ -85,7 +91,7 @@ static void ls_reset_peers_on_last_unmount(const struct lockspace *ls)
 	pthread_mutex_lock(&lockspaces_lock);
 	is_last = lockspaces == ls && !ls->next;
 	pthread_mutex_unlock(&lockspaces_lock);
-	/* A lockspace that was never started does not even list the local node. */
+	/* Skip a lockspace that was never started: its member list lacks even the local node. */
 	if (is_last && ls->member_list.nr_members)
 		comms_reset_disconnected_nodes(node_is_in_any_dlm_member_list);
 }
@@ -135,7 +141,7 @@ static void *ls_thread(void *arg)
 	return NULL;
 }
 
-/* The main thread */
+/* Functions that run in the main thread */
 
 static struct lockspace *ls_find_locked(const char *name)
 {
@@ -217,7 +223,7 @@ void lockspace_join(const char *name)
  * happens without a uevent if GFS2 withdraws during a mount or unmount. Such a lockspace must not
  * be stopped, because the DLM would call into the freed filesystem.
  */
-static bool ls_is_abandoned_locked(const struct lockspace *ls)
+static bool ls_outlived_filesystem_locked(const struct lockspace *ls)
 {
 	return ls->member_list.nr_members && ls->plocks.device && !gfs2_exists(cluster, ls->name) &&
 	       dlm_ls_exists(ls->name) && !dlm_ls_is_new(ls->name);
@@ -246,13 +252,13 @@ void lockspace_check_withdrawal(const char *name)
 
 	if (withdrawal == GFS2_WITHDRAWN_IN_MOUNT)
 		gfs2_ack_withdraw(cluster, name);
-	/* GFS2 would otherwise keep releasing locks until the reboot. */
+	/* Stop the DLM, because GFS2 would otherwise keep releasing locks until the reboot. */
 	if (withdrawal == GFS2_WITHDRAWN_IN_USE)
 		dlm_ls_stop(name);
 
 	pthread_mutex_lock(&lockspaces_lock);
 	ls = ls_find_locked(name);
-	if (withdrawal == GFS2_WITHDRAWN_IN_USE || (ls && ls_is_abandoned_locked(ls)))
+	if (withdrawal == GFS2_WITHDRAWN_IN_USE || (ls && ls_outlived_filesystem_locked(ls)))
 		ls_exit_after_withdrawal_locked(ls, name);
 	pthread_mutex_unlock(&lockspaces_lock);
 }
@@ -261,7 +267,7 @@ void lockspace_leave(const char *name)
 {
 	struct lockspace *ls;
 
-	/* The uevent of a withdrawal may have been lost. */
+	/* Check for a GFS2 withdrawal first, in case its uevent was lost. */
 	lockspace_check_withdrawal(name);
 	pthread_mutex_lock(&lockspaces_lock);
 	ls = ls_find_locked(name);
@@ -272,7 +278,7 @@ void lockspace_leave(const char *name)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-void lockspace_post_replay_result(const char *name, bool success)
+void lockspace_record_replay_result(const char *name, bool success)
 {
 	struct lockspace *ls;
 
@@ -285,7 +291,7 @@ void lockspace_post_replay_result(const char *name, bool success)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-static struct plock_sync *find_plocks_and_wake(uint32_t id)
+static struct plock_sync *find_plock_sync_and_wake_thread(uint32_t id)
 {
 	struct lockspace *ls = lockspaces;
 
@@ -302,7 +308,7 @@ void lockspaces_read_plock_requests(void)
 	bool all;
 
 	pthread_mutex_lock(&lockspaces_lock);
-	all = plock_sync_read_device(find_plocks_and_wake);
+	all = plock_sync_read_device(find_plock_sync_and_wake_thread);
 	pthread_mutex_unlock(&lockspaces_lock);
 	/* The mutex is not fair, so sleep to let the lockspace threads acquire it. */
 	if (!all)

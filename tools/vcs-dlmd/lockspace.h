@@ -17,7 +17,7 @@ void lockspaces_init(const char *cluster);
  * previous daemon left unfinished. Call at startup, except after a handover.
  */
 void lockspaces_exit_if_in_use(void);
-/* Resume the lockspaces that the previous daemon handed over. */
+/* Start a thread for each lockspace that the previous daemon handed over. */
 void lockspaces_start_threads(void);
 /* Scan sysfs for new lockspaces, in case their uevents were lost. */
 void lockspaces_rescan(void);
@@ -25,16 +25,16 @@ void lockspaces_rescan(void);
 void lockspace_join(const char *name);
 /* Start leaving the lockspace's group, as requested by the kernel. */
 void lockspace_leave(const char *name);
-/* If GFS2 has withdrawn, reboot this node, unless the mount had only just begun. */
+/* Reboot this node if GFS2 has withdrawn, unless it withdrew before the mount wrote anything. */
 void lockspace_check_withdrawal(const char *name);
 /*
- * Call lockspace_check_withdrawal() for all lockspaces if that is due. Returns the time in
+ * Call lockspace_check_withdrawal() for all lockspaces, at most once a second. Returns the time in
  * milliseconds until the next check, which is at most a second. Uevents are not enough: before
  * Linux 6.19, GFS2 sends its uevent at the end of a withdrawal, which can hang.
  */
 int lockspaces_poll_withdrawals(void);
 /* Record the result of an attempt by the local GFS2 to replay a journal. */
-void lockspace_post_replay_result(const char *name, bool success);
+void lockspace_record_replay_result(const char *name, bool success);
 /* Return true if the DLM needs the address of @incarnation for any lockspace. */
 bool lockspaces_need_node_addr(uint64_t incarnation);
 /*

@@ -31,7 +31,10 @@ struct saved_change {
 	struct vcs_group_member failed[DEPARTED_MAX];
 };
 
-/* A recovery passes through these states in order. on_stop() resets the state to LS_WAIT_START. */
+/*
+ * A recovery passes through these states in order. ls_on_group_stop() resets the state to
+ * LS_WAIT_START.
+ */
 enum ls_state {
 	LS_WAIT_START,		/* new, stopped, or just handed over */
 	LS_PREPARING,		/* replaying orphaned journals and updating node addresses */
@@ -43,8 +46,9 @@ enum ls_state {
 };
 
 /*
- * Whether the daemon overrides GFS2's blocking of lock requests (safety.rst, S9). on_start() begins
- * with one of the first two states, and on_stop() returns to UNBLOCK_NONE.
+ * Whether the daemon overrides GFS2's blocking of lock requests (safety.rst, S9).
+ * ls_on_group_start() begins with one of the first two states, and ls_on_group_stop() returns to
+ * UNBLOCK_NONE.
  *
  *   UNDECIDED -> NEEDED  no member's GFS2 can replay the journals, so a daemon must replay them
  *   UNDECIDED -> NONE    another member's GFS2 will replay them
@@ -55,7 +59,7 @@ enum unblock_state {
 	UNBLOCK_NONE,
 	UNBLOCK_UNDECIDED,	/* the local mount is stuck; see gfs2_mount_is_blocked() */
 	UNBLOCK_NEEDED,
-	UNBLOCK_DONE,		/* the daemon has unblocked GFS2, so on_stop() must block it */
+	UNBLOCK_DONE,		/* the daemon has unblocked GFS2 and must block it on a stop */
 };
 
 struct lockspace {
@@ -71,13 +75,13 @@ struct lockspace {
 	bool in_replay;			/* the thread replays journals; see ls_set_in_replay() */
 	bool leave_requested;
 	bool replay_succeeded;		/* GFS2 has replayed a journal; cleared by the thread */
-	bool replay_skipped;		/* GFS2 has found a journal busy; cleared likewise */
+	bool replay_skipped;		/* GFS2 has skipped a journal; cleared by the thread */
 	struct member_list member_list;
 	enum stall stall;		/* see ls_update_replay_stall() */
 	struct journal_map journal_map;	/* only .entries needs the lock */
 
 	int rejection;			/* error with which the mount must fail, or 0 */
-	bool has_joined;		/* on_start() was called, possibly before a handover */
+	bool has_joined;		/* a recovery has started, possibly before a handover */
 	struct lockspace_disk disk;
 	struct plock_sync plocks;
 	struct journal journal;
@@ -98,7 +102,7 @@ struct lockspace {
 	bool may_mount_first;		/* see ls_may_become_first_mounter() */
 	bool will_miss_failure;		/* the DLM will not report a failed member to GFS2 */
 	enum unblock_state unblock;
-	bool wait_reported;		/* the wait cause "journals" was reported to the core */
+	bool wait_reported;		/* the core was told that @listener waits for "journals" */
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t started_ms;		/* when the latest recovery started */
@@ -129,7 +133,7 @@ extern const struct vcs_listener_ops ls_ops;
 
 /* Stop the DLM, and abandon the current recovery. */
 void ls_stop(struct lockspace *ls);
-void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason);
+void ls_report_join_failure(const struct lockspace *ls, bool level_differs, const char *reason);
 /* Advance the recovery as far as possible. Returns false if a send must be retried later. */
 bool ls_advance_recovery(struct lockspace *ls);
 

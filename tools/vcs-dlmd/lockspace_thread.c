@@ -19,8 +19,8 @@
 #include "nodelist_check.h"
 
 #define POLL_MAX_MS	400
-#define POLL_IDLE_MS	5000		/* for ls_update_replay_stall() after a recovery */
-#define POLL_AGE_RATIO	32		/* see ls_recovery_poll_limit_ms() */
+#define POLL_IDLE_MS	5000		/* poll interval between recoveries, for detecting stalls */
+#define POLL_AGE_RATIO	32		/* recovery duration / maximum poll interval */
 #define SLOW_MOUNT_MS	5000		/* log if admission takes this long */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 
@@ -82,7 +82,9 @@ static int ls_wait_for_admission(struct lockspace *ls)
 	return ret;
 }
 
-/* Check that the disk is not a clone (safety.rst, D4). Returns 0 or the mount's error code. */
+/*
+ * Check that the disk is not a clone (safety.rst, D4). Returns 0 or an error that fails the mount.
+ */
 static int ls_verify_disk_is_shared(struct lockspace *ls)
 {
 	/* One disk is checked at a time. The other mounts sleep here instead of polling. */
@@ -111,13 +113,13 @@ static int ls_verify_disk_is_shared(struct lockspace *ls)
  * If the local DLM lacks the direct I/O fix, verify that no guest needs that fix (safety.rst, D5).
  * Returns 0, or the error with which the mount must fail.
  */
-static int ls_check_dlm_fix(struct lockspace *ls)
+static int ls_check_direct_io_fix(struct lockspace *ls)
 {
 	int ret;
 
 	if (dlm_fix_is_loaded())
 		return 0;
-	while (is_transient_error(ret = refuse_mount_if_dlm_fix_needed(ls->cluster, ls->name)))
+	while (is_transient_error(ret = refuse_mount_if_direct_io_in_use(ls->cluster, ls->name)))
 		ls_wait(ls, RETRY_MS);
 	return ret;
 }
@@ -166,11 +168,11 @@ int ls_join_group(struct lockspace *ls)
 		}
 	}
 	/*
-	 * ls_recheck_dlm_fix() repeats the check for the DLM's direct I/O fix after the join. Check
-	 * here too, because a mount that is refused before the join does not interrupt the other
-	 * members.
+	 * Check for the DLM's direct I/O fix before the join, because refusing the mount now does
+	 * not interrupt the other members. ls_recheck_direct_io_fix() repeats the check after the
+	 * join.
 	 */
-	ret = ls->has_joined ? 0 : ls_check_dlm_fix(ls);
+	ret = ls->has_joined ? 0 : ls_check_direct_io_fix(ls);
 	if (!ret)
 		ret = ls_verify_disk_is_shared(ls);
 	if (ret)
@@ -180,7 +182,7 @@ int ls_join_group(struct lockspace *ls)
 							      &options, &ls_ops, ls, &e)))
 		ls_wait(ls, RETRY_MS);
 	if (ret) {
-		ls_report_rejection(ls, ret == -EINVAL && !strcmp(e.attr, "LEVEL"), e.text);
+		ls_report_join_failure(ls, ret == -EINVAL && !strcmp(e.attr, "LEVEL"), e.text);
 		return ret;
 	}
 	ls_set_listener(ls, listener);
@@ -188,14 +190,15 @@ int ls_join_group(struct lockspace *ls)
 }
 
 /*
- * Repeat ls_check_dlm_fix() just before the lockspace is first started. The second check closes a
- * race with vcs-guestd: this node is in the lockspace's group by now, so a vcs-guestd that enables
- * direct I/O later will see that this node lacks the fix. Returns 0, or the error with which the
- * mount must fail.
+ * Repeat ls_check_direct_io_fix() just before the lockspace is first started. The second check
+ * closes a race with vcs-guestd: this node is in the lockspace's group by now, so a vcs-guestd that
+ * enables direct I/O later will see that this node lacks the fix. Returns 0, or the error with
+ * which the mount must fail.
  */
-static int ls_recheck_dlm_fix(struct lockspace *ls)
+static int ls_recheck_direct_io_fix(struct lockspace *ls)
 {
-	return ls->state == LS_PREPARING && !ls->member_list.nr_members ? ls_check_dlm_fix(ls) : 0;
+	return ls->state == LS_PREPARING && !ls->member_list.nr_members ?
+	       ls_check_direct_io_fix(ls) : 0;
 }
 
 static void ls_leave_group(struct lockspace *ls)
@@ -291,7 +294,7 @@ int ls_run_event_loop(struct lockspace *ls)
 		ret = vcs_listener_dispatch(ls->listener);
 		if (ret && !is_transient_error(ret))
 			fatal_error(ls->name, vcs_listener_error(ls->listener)->text);
-		refusal = ls->rejection ?: ls_recheck_dlm_fix(ls);
+		refusal = ls->rejection ?: ls_recheck_direct_io_fix(ls);
 		if (refusal)
 			break;
 		ls_wait(ls, ls_poll_timeout_ms(ls, ls_advance_recovery(ls)));

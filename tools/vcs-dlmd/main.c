@@ -98,7 +98,7 @@ static void process_uevents(int fd)
 		.join = lockspace_join,
 		.leave = lockspace_leave,
 		.withdraw = lockspace_check_withdrawal,
-		.replay_done = lockspace_post_replay_result,
+		.replay_done = lockspace_record_replay_result,
 	};
 	bool lost = false;
 
@@ -156,7 +156,7 @@ static int query_socket_open(void)
 }
 
 /* Send the output of lockspaces_show() to one client, truncated to the socket buffer's size. */
-static void query_socket_reply(int fd)
+static void query_socket_serve_client(int fd)
 {
 	int peer = accept4(fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 	FILE *out = fdopen(peer, "w");
@@ -206,7 +206,10 @@ static void try_handover(void)
 	comms_resume();
 }
 
-/* @idle_ms must be short enough for the pings of the systemd watchdog. */
+/*
+ * Return the main loop's poll timeout. @idle_ms, the default, must be short enough to keep pinging
+ * the systemd watchdog.
+ */
 static int poll_timeout_ms(int idle_ms)
 {
 	if (handover_requested)
@@ -242,7 +245,7 @@ static void main_loop(int signals)
 		if (fds[FD_PLOCKS].revents)
 			lockspaces_read_plock_requests();
 		if (fds[FD_QUERY].revents)
-			query_socket_reply(fds[FD_QUERY].fd);
+			query_socket_serve_client(fds[FD_QUERY].fd);
 		if (handover_requested)
 			try_handover();
 		lockspaces_report_replay_wait();

@@ -23,9 +23,9 @@ struct kernel_nodelist {
 };
 
 /*
- * An online change can give a node another address, but never drops the node's ID: a removed node
- * leaves a tombstone (safety.rst, T4). A missing ID therefore shows that a node was deleted from
- * the initial nodelist by hand.
+ * Add one node to the lists in struct kernel_nodelist. An online change can give a node another
+ * address, but never drops the node's ID: a removed node leaves a tombstone (safety.rst, T4). A
+ * missing ID therefore shows that a node was deleted from the initial nodelist by hand.
  */
 static void parse_nodelist_entry(const struct vcs_message *message, void *arg)
 {

@@ -41,7 +41,7 @@ static bool lock_sorts_before(const struct held_lock *a, const struct held_lock 
 	return (uintptr_t)a < (uintptr_t)b;
 }
 
-static bool tree_has_only_owner(const struct held_lock *tree, const struct dlm_plock_info *owner)
+static bool tree_is_all_owned_by(const struct held_lock *tree, const struct dlm_plock_info *owner)
 {
 	return !tree || (!tree->multiple_owners && plock_same_owner(&tree->info, owner));
 }
@@ -54,8 +54,8 @@ static struct held_lock *tree_recompute_node(struct held_lock *lock)
 		lock->max_end = lock->left->max_end;
 	if (lock->right && lock->right->max_end > lock->max_end)
 		lock->max_end = lock->right->max_end;
-	lock->multiple_owners = !tree_has_only_owner(lock->left, &lock->info) ||
-				!tree_has_only_owner(lock->right, &lock->info);
+	lock->multiple_owners = !tree_is_all_owned_by(lock->left, &lock->info) ||
+				!tree_is_all_owned_by(lock->right, &lock->info);
 	return lock;
 }
 
@@ -112,7 +112,7 @@ static const struct dlm_plock_info *tree_find_conflict(const struct held_lock *t
 {
 	const struct dlm_plock_info *found;
 
-	if (!tree || tree->max_end < request->start || tree_has_only_owner(tree, request))
+	if (!tree || tree->max_end < request->start || tree_is_all_owned_by(tree, request))
 		return NULL;
 	found = tree_find_conflict(tree->left, request);
 	if (found || request->end < tree->info.start)
@@ -272,7 +272,7 @@ TAILQ_HEAD(waiters, waiter);
 struct plock_file {
 	uint64_t number;
 	struct lock_set held;
-	size_t counted;		/* number of this file's locks included in plock_table.nr_held */
+	size_t counted;		/* this file's contribution to plock_table.nr_held */
 	struct waiters waiting;	/* blocked requests, in order of arrival */
 };
 

@@ -38,7 +38,9 @@ struct plock_msg {
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
-/* kill_if_over_split_limit_locked() spares processes whose user has at most this many locks. */
+/*
+ * A process is never killed for exceeding the lock limit if its user has at most this many locks.
+ */
 #define FEW_LOCKS	100
 
 /*
@@ -56,7 +58,7 @@ struct plock_msg {
 static pthread_mutex_t plock_mutex = PTHREAD_MUTEX_INITIALIZER;
 static int device = -1;
 
-static void exit_unless_allocated(bool ok)
+static void exit_if_alloc_failed(bool ok)
 {
 	if (!ok)
 		fatal_error("POSIX locks", "out of memory");
@@ -263,25 +265,25 @@ static void local_plock_insert_locked(struct plock_sync *ps, const struct dlm_pl
 {
 	size_t held = ps->own.nr_held;
 
-	exit_unless_allocated(plock_table_insert(&ps->own, info));
-	exit_unless_allocated(accounts_charge_locks(&ps->accounts, info, ps->own.nr_held - held));
+	exit_if_alloc_failed(plock_table_insert(&ps->own, info));
+	exit_if_alloc_failed(accounts_charge_locks(&ps->accounts, info, ps->own.nr_held - held));
 }
 
 static void local_plock_release_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
 	size_t held = ps->own.nr_held;
 
-	exit_unless_allocated(plock_table_release(&ps->own, info));
-	exit_unless_allocated(accounts_charge_locks(&ps->accounts, info, ps->own.nr_held - held));
+	exit_if_alloc_failed(plock_table_release(&ps->own, info));
+	exit_if_alloc_failed(accounts_charge_locks(&ps->accounts, info, ps->own.nr_held - held));
 }
 
 static struct plock_op *add_request_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
 	struct plock_op *request = op_queue_add(&ps->ops, info);
 
-	exit_unless_allocated(request);
-	exit_unless_allocated(accounts_charge_locks(&ps->accounts, info,
-						    info->optype == DLM_PLOCK_OP_LOCK));
+	exit_if_alloc_failed(request);
+	exit_if_alloc_failed(accounts_charge_locks(&ps->accounts, info,
+						   info->optype == DLM_PLOCK_OP_LOCK));
 	return request;
 }
 
@@ -299,8 +301,8 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		local_plock_insert_locked(ps, &info);
 	if (!rv && info.optype == DLM_PLOCK_OP_UNLOCK)
 		local_plock_release_locked(ps, &info);
-	exit_unless_allocated(accounts_charge_locks(&ps->accounts, &info,
-						    -(info.optype == DLM_PLOCK_OP_LOCK)));
+	exit_if_alloc_failed(accounts_charge_locks(&ps->accounts, &info,
+						   -(info.optype == DLM_PLOCK_OP_LOCK)));
 	if (other) {
 		info.ex = other->ex;
 		info.pid = other->pid;
@@ -318,7 +320,7 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
  * resend the request instead. Otherwise the other nodes could process the close after the grant,
  * and release a lock that the local kernel still holds.
  */
-static void complete_or_resend_grant_locked(struct plock_sync *ps, struct plock_op *request)
+static void complete_granted_op_or_resend_locked(struct plock_sync *ps, struct plock_op *request)
 {
 	if (request->info.wait && op_queue_find_close(&ps->ops, &request->info))
 		op_queue_resend(&ps->ops, request);
@@ -339,7 +341,7 @@ static void on_plock_result_locked(const struct dlm_plock_info *info, int rv,
 	if (request && request->refused)
 		complete_op_locked(ps, request, -ENOLCK, NULL);
 	else if (request && !rv && info->optype == DLM_PLOCK_OP_LOCK)
-		complete_or_resend_grant_locked(ps, request);
+		complete_granted_op_or_resend_locked(ps, request);
 	else if (request)
 		complete_op_locked(ps, request, rv, other);
 }
@@ -361,8 +363,8 @@ static size_t count_local_plocks_locked(const struct plock_sync *ps)
  * is far over the lock limit. The unlock cannot be refused, because the kernel has already applied
  * it.
  */
-static void kill_if_over_split_limit_locked(const struct plock_sync *ps,
-					    const struct dlm_plock_info *info)
+static void kill_process_over_limit_locked(const struct plock_sync *ps,
+					   const struct dlm_plock_info *info)
 {
 	const struct account *user = accounts_find_owner(&ps->accounts, info)->user;
 	bool node_is_full = count_local_plocks_locked(ps) > 2 * NODE_LOCKS_MAX;
@@ -384,7 +386,7 @@ static void apply_local_unlock_locked(struct plock_sync *ps, struct dlm_plock_in
 		info->flags = FL_NO_REPLY;
 	local_plock_release_locked(ps, info);
 	if (ps->own.nr_held > held)
-		kill_if_over_split_limit_locked(ps, info);
+		kill_process_over_limit_locked(ps, info);
 }
 
 static void refuse_if_over_limit_locked(struct plock_sync *ps, struct plock_op *request)
@@ -537,7 +539,10 @@ static bool process_close_request_locked(struct plock_sync *ps, struct dlm_plock
 		submit_op_locked(ps, info);
 		return is_unclear;
 	}
-	/* Cancel all waiting requests of the process, and expect one close for each request. */
+	/*
+	 * Cancel all waiting requests of the process. The kernel sends one close request for each,
+	 * so record how many are still to come.
+	 */
 	for (nr = 0; wait; wait = op_queue_find_waiter(&ps->ops, info), nr++)
 		cancel_waiter_locked(ps, wait);
 	if (nr > 1)
@@ -679,7 +684,7 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_change *c
 	plock_table_clear(&ps->all);
 	ps->snapshot_len = ps->own.nr_held;
 	ps->snapshot = calloc(ps->snapshot_len + 1, sizeof(*ps->snapshot));
-	exit_unless_allocated(ps->snapshot);
+	exit_if_alloc_failed(ps->snapshot);
 	plock_table_walk(&ps->own, add_to_snapshot, ps);
 	ps->ops.unsent = TAILQ_FIRST(&ps->ops.all);
 	pthread_mutex_unlock(&plock_mutex);
@@ -776,11 +781,11 @@ void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len)
 	case MSG_PLOCK_OP:
 		/* Ignore operations from an earlier recovery; they will be sent again. */
 		if (message->recovery_seq == ps->recovery_seq)
-			exit_unless_allocated(plock_table_apply(&ps->all, message->requests));
+			exit_if_alloc_failed(plock_table_apply(&ps->all, message->requests));
 		break;
 	case MSG_PLOCK_STATE:
 		for (i = 0; i < nr; i++)
-			exit_unless_allocated(plock_table_insert(&ps->all, &message->requests[i]));
+			exit_if_alloc_failed(plock_table_insert(&ps->all, &message->requests[i]));
 		break;
 	}
 	pthread_mutex_unlock(&plock_mutex);

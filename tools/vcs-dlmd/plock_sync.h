@@ -92,7 +92,7 @@ struct plock_sync {
 	struct kill_record kills[KILL_RECORDS_MAX];
 	size_t next_kill;
 	bool limit_logged;
-	struct plock_table previous;	/* the last complete @all before the latest recovery */
+	struct plock_table previous;	/* copy of @all from before the latest recovery */
 	uint32_t failed[VCS_GROUP_MEMBERS_MAX];	/* nodes that failed after @previous was built */
 	size_t nr_failed;
 };

@@ -38,7 +38,7 @@ static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 	if (ls->state != LS_PREPARING || !orphans_need_peer_replay(&ls->orphans))
 		return false;
 	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED ||
-	    ls->will_miss_failure || orphans_results_are_pending(&ls->orphans))
+	    ls->will_miss_failure || orphans_replay_results_pending(&ls->orphans))
 		return true;
 	return ls->may_forget_journal && !orphans_gfs2_resumed_on_any_node(&ls->orphans) &&
 	       member_list_count_survivors(&ls->member_list, &ls->saved.change) > 1;
@@ -68,7 +68,7 @@ void ls_stop(struct lockspace *ls)
  * S9). Stopping the DLM blocks GFS2 only if the DLM had resumed locking, and the DLM may resume
  * locking only some time after the recovery has finished.
  */
-static void on_stop(struct vcs_listener *listener, void *arg)
+static void ls_on_group_stop(struct vcs_listener *listener, void *arg)
 {
 	struct lockspace *ls = arg;
 
@@ -93,7 +93,7 @@ static bool ls_remove_failed_node_addrs(const struct lockspace *ls)
 
 	for (m = change->failed; m < change->failed + change->nr_failed; m++)
 		removed &= member_list_jid_is_lost(&ls->member_list, m->incarnation) ||
-			   comms_remove_fenced(m->nodeid, m->incarnation);
+			   comms_remove_fenced_node(m->nodeid, m->incarnation);
 	return removed;
 }
 
@@ -182,7 +182,7 @@ static void ls_run_journal_replay(struct lockspace *ls)
  * same reason, a mount with a failing disk is refused while that is still possible. Returns false
  * if the mount is refused.
  */
-static bool ls_replay_for_first_mounter(struct lockspace *ls)
+static bool ls_replay_before_first_mount(struct lockspace *ls)
 {
 	ls_run_journal_replay(ls);
 	if (ls->member_list.nr_members || !gfs2_replay_is_disk_error(ls->orphans.error))
@@ -203,12 +203,12 @@ static bool ls_replay_orphan_journals(struct lockspace *ls)
 
 	if (!is_due && ls->unblock != UNBLOCK_UNDECIDED && !ls->may_mount_first)
 		return true;
-	if (!orphans_request_and_poll_jids(&ls->orphans))
+	if (!orphans_collect_journal_ids(&ls->orphans))
 		return false;
 	if (ls->may_mount_first) {
 		ls->may_mount_first = false;
 		if (!ls->orphans.used)
-			return ls_replay_for_first_mounter(ls);
+			return ls_replay_before_first_mount(ls);
 	}
 	/*
 	 * If this mount is blocked and no member's GFS2 can replay the journals, the daemon must
@@ -246,13 +246,13 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	if (ls->may_forget_journal && replay_is_in_progress(&ls->replay_worker))
 		return;
 	ls->may_forget_journal = false;
-	if (!may_start || !comms_ensure_members(&ls->saved.change))
+	if (!may_start || !comms_ensure_member_addrs(&ls->saved.change))
 		return;
 	ls_start_dlm(ls);
 }
 
 /* Replay the orphaned journals if a peer asks for a replay after the local DLM has started. */
-static void ls_replay_for_peer(struct lockspace *ls)
+static void ls_replay_if_peer_requested(struct lockspace *ls)
 {
 	if (ls->state == LS_RECOVERING)
 		ls_replay_orphan_journals(ls);
@@ -310,7 +310,8 @@ static bool ls_may_become_first_mounter(const struct lockspace *ls, const struct
 	       gfs2_waits_for_journal_id(ls->cluster, ls->name);
 }
 
-static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
+static void ls_on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
+			      void *arg)
 {
 	struct lockspace *ls = arg;
 	struct saved_change *saved = &ls->saved;
@@ -351,14 +352,17 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	ls->started_ms = now_ms();
 }
 
-/* Call when the peers have completed a recovery: their DLM status queries will soon end. */
+/*
+ * Set the time after which no more status queries from the peers' DLMs are expected. Call when the
+ * peers have completed a recovery.
+ */
 static void ls_set_status_query_deadline(struct lockspace *ls)
 {
 	if (ls->queried_until_ms)
 		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
 }
 
-static void on_finish(struct vcs_listener *listener, void *arg)
+static void ls_on_group_finish(struct vcs_listener *listener, void *arg)
 {
 	struct lockspace *ls = arg;
 
@@ -376,8 +380,8 @@ static void on_finish(struct vcs_listener *listener, void *arg)
 	comms_sync_if_needed();
 }
 
-static void on_message(struct vcs_listener *listener, uint32_t nodeid, const void *data,
-		       size_t len, void *arg)
+static void ls_on_group_message(struct vcs_listener *listener, uint32_t nodeid, const void *data,
+				size_t len, void *arg)
 {
 	struct lockspace *ls = arg;
 
@@ -398,7 +402,7 @@ static void on_message(struct vcs_listener *listener, uint32_t nodeid, const voi
  * group name at a different listener level, so the core never lets vcs_dlm and vcs-dlmd share a
  * lockspace.
  */
-void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason)
+void ls_report_join_failure(const struct lockspace *ls, bool level_differs, const char *reason)
 {
 	if (level_differs)
 		reason = "other nodes use this lockspace with the in-kernel DLM consumer (vcs_dlm)";
@@ -407,7 +411,7 @@ void ls_report_rejection(const struct lockspace *ls, bool level_differs, const c
 	log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
 }
 
-static void on_ended(struct vcs_listener *listener, int error, void *arg)
+static void ls_on_group_ended(struct vcs_listener *listener, int error, void *arg)
 {
 	struct lockspace *ls = arg;
 
@@ -415,18 +419,18 @@ static void on_ended(struct vcs_listener *listener, int error, void *arg)
 		/* Nothing to do but log: the core reboots this node to stop GFS2 from writing. */
 		log_text(LOG_ERR, "%s: this node has been evicted", ls->name);
 	} else {
-		ls_report_rejection(ls, error == -EINVAL, vcs_listener_error(listener)->text);
+		ls_report_join_failure(ls, error == -EINVAL, vcs_listener_error(listener)->text);
 		ls->rejection = error;
 	}
 }
 
 const struct vcs_listener_ops ls_ops = {
 	.size = sizeof(ls_ops),
-	.stop = on_stop,
-	.start = on_start,
-	.finish = on_finish,
-	.message = on_message,
-	.ended = on_ended,
+	.stop = ls_on_group_stop,
+	.start = ls_on_group_start,
+	.finish = ls_on_group_finish,
+	.message = ls_on_group_message,
+	.ended = ls_on_group_ended,
 };
 
 static void ls_try_complete_recovery(struct lockspace *ls)
@@ -497,7 +501,7 @@ static void ls_sample_replay_progress(struct lockspace *ls, const struct disk_ac
 	if ((sample.freezing || ls->monitor.freeze_seen) && !ls_gfs2_is_unblocked(ls)) {
 		sample.replaying = replay_is_in_progress(&ls->replay_worker);
 		sample.replay_waits = replay_waits_for_lock(ls->replay_worker);
-		sample.locked_logs = sample.replay_waits ? gfs2_get_locked_logs() : 0;
+		sample.locked_logs = sample.replay_waits ? gfs2_log_flush_lock_bitmap() : 0;
 	}
 	stall_add_sample(&ls->monitor, &sample);
 }
@@ -550,7 +554,7 @@ bool ls_advance_recovery(struct lockspace *ls)
 	bool all_sent;
 
 	ls_try_start_dlm(ls);
-	ls_replay_for_peer(ls);
+	ls_replay_if_peer_requested(ls);
 	ls_forget_departed_members(ls);
 	ls_update_journal_wait(ls);
 	ls_update_replay_stall(ls);

@@ -13,7 +13,7 @@
 #include "replay_monitor.h"
 
 #define KTHREADD_PID		2
-#define PROCESS_NAME_MAX	15	/* only kernel threads have longer names */
+#define PROCESS_NAME_MAX	15	/* longest name of a user process */
 #define NAME_SIZE		80
 #define STACK_SIZE		4096
 #define USABLE_TRIES		100

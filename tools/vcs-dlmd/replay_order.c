@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The rule that spreads the replay of a failed node's journals over the survivors. */
+/* Computes each survivor's journal replay delay, to spread the replays over the survivors. */
 #include "replay_order.h"
 
 unsigned int replay_delay_ms(const struct vcs_change *change, uint32_t ls_id,

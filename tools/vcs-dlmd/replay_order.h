@@ -16,7 +16,10 @@
 
 #include <libvcs.h>
 
-/* Must exceed the usual spread of the times at which members pass the DLM's last barrier. */
+/*
+ * Step between the survivors' replay delays. Must exceed the usual time difference with which
+ * members finish DLM recovery.
+ */
 #define REPLAY_STEP_MS	50
 
 /*

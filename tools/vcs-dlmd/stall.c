@@ -18,8 +18,8 @@ static bool replay_waits_for_freeze(const struct stall_monitor *monitor)
 	return monitor->unlocked_twice == UINT64_MAX;
 }
 
-static void track_unlocked_gfs2_logs(struct stall_monitor *monitor,
-				     const struct stall_sample *sample)
+static void track_log_flush_lock_releases(struct stall_monitor *monitor,
+					  const struct stall_sample *sample)
 {
 	if (sample->replay_waits) {
 		monitor->unlocked_twice |= monitor->unlocked_once & ~sample->locked_logs;
@@ -50,7 +50,7 @@ void stall_add_sample(struct stall_monitor *monitor, const struct stall_sample *
 		monitor->window_ms = now;
 	}
 	monitor->freeze_seen |= sample->freezing;
-	track_unlocked_gfs2_logs(monitor, sample);
+	track_log_flush_lock_releases(monitor, sample);
 	monitor->samples++;
 	monitor->busy += !monitor->freeze_seen || sample->in_flight ||
 			 (sample->replaying && !replay_waits_for_freeze(monitor));

@@ -37,7 +37,7 @@ struct stall_sample {
 	/* The fields below cover all local filesystems, and may be 0 until a freeze is seen. */
 	bool replaying;		/* see replay_is_in_progress() */
 	bool replay_waits;	/* see replay_waits_for_lock() */
-	uint64_t locked_logs;	/* see gfs2_get_locked_logs() */
+	uint64_t locked_logs;	/* see gfs2_log_flush_lock_bitmap() */
 };
 
 /*

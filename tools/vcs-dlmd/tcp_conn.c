@@ -223,7 +223,7 @@ int tcp_conn_reset(const struct tcp_conn *conn)
 	return sock_diag_request(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL, NULL);
 }
 
-static int reset_conn_if_to_peer(struct nl_msg *message, void *peer)
+static int reset_conn_to_peer_cb(struct nl_msg *message, void *peer)
 {
 	const struct inet_diag_msg *info = nlmsg_data(nlmsg_hdr(message));
 	struct tcp_conn conn = { .id = info->id };
@@ -243,7 +243,7 @@ void tcp_abort_connects(const struct sockaddr_storage *peer)
 	};
 
 	sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, NULL, 0,
-			  reset_conn_if_to_peer, (void *)peer);
+			  reset_conn_to_peer_cb, (void *)peer);
 }
 
 struct peer_search {
@@ -251,7 +251,7 @@ struct peer_search {
 	bool found;
 };
 
-static int match_dlm_conn_to_peer(struct nl_msg *message, void *arg)
+static int find_dlm_conn_to_peer_cb(struct nl_msg *message, void *arg)
 {
 	const struct inet_diag_msg *info = nlmsg_data(nlmsg_hdr(message));
 	struct peer_search *search = arg;
@@ -275,7 +275,7 @@ bool tcp_may_be_connected(const struct sockaddr_storage *peer)
 	struct peer_search search = { .peer = peer };
 
 	return sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, NULL, 0,
-				 match_dlm_conn_to_peer, &search) < 0 || search.found;
+				 find_dlm_conn_to_peer_cb, &search) < 0 || search.found;
 }
 
 /*
@@ -284,7 +284,10 @@ bool tcp_may_be_connected(const struct sockaddr_storage *peer)
  */
 static int start_connect(struct sockaddr_storage from, struct sockaddr_storage to)
 {
-	/* Make close() send a RST, so that the peer's DLM resends what it sent to this socket. */
+	/*
+	 * Make close() send a RST, so that the peer's DLM retransmits any messages that it sent on
+	 * this connection.
+	 */
 	static const struct linger reset = { .l_onoff = 1 };
 	int fd = socket(from.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Thread creation, and the count of disk threads that a handover must wait for. */
+/* Thread creation, and tracking of in-progress disk I/O, which must finish before a handover. */
 #include <pthread.h>
 #include "thread.h"
 

@@ -317,7 +317,7 @@ bool dlm_fix_is_loaded(void)
 	return false;
 }
 
-int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name)
+int refuse_mount_if_direct_io_in_use(const char *cluster, const char *ls_name)
 {
 	return 0;
 }

@@ -69,7 +69,7 @@ void __wrap_links_probe(struct link *all, size_t nr, size_t own,
 static void receive_peer_health_report(struct health_report report, size_t len)
 {
 	report.recovery_seq = recovery.seq;
-	on_message(NULL, PEER_NODE, &report, len, NULL);
+	on_health_group_message(NULL, PEER_NODE, &report, len, NULL);
 }
 
 /* Run a recovery in which the peer sends the first @len bytes of @report. */
@@ -83,12 +83,12 @@ static void run_recovery(struct health_report report, size_t len)
 		.id.seq = recovery.seq + 1, .members = members, .local = members, .nr_members = 2,
 	};
 
-	on_start(NULL, &change, NULL);
+	on_health_group_start(NULL, &change, NULL);
 	advance_recovery();
-	on_message(NULL, LOCAL_NODE, &sent, sizeof(sent), NULL);
+	on_health_group_message(NULL, LOCAL_NODE, &sent, sizeof(sent), NULL);
 	receive_peer_health_report(report, len);
 	advance_recovery();
-	on_finish(NULL, NULL);
+	on_health_group_finish(NULL, NULL);
 }
 
 static void recover_and_finish_peer_reset(void)
@@ -193,14 +193,14 @@ static void test_group_query_error_fails_mount_unless_eintr(void **state)
 static void test_postponed_connection_reset_runs_exactly_once(void **state)
 {
 	recover_with_peer_reset_pending();
-	assert_false(continue_conn_resets());
+	assert_false(retry_pending_conn_resets());
 	assert_true(sent.resets_pending & BIT(PEER));
 
 	peer_is_listed = false;
 	send_error = -ENOMEM;
-	assert_false(continue_conn_resets());
+	assert_false(retry_pending_conn_resets());
 	send_error = 0;
-	assert_true(continue_conn_resets());
+	assert_true(retry_pending_conn_resets());
 	assert_int_equal(sent.recovery_seq, recovery.seq);
 	assert_int_equal(sent.resets_pending, 0);
 	assert_int_equal(nr_resets, 1);
@@ -245,7 +245,7 @@ static void test_next_recovery_cancels_pending_connection_reset(void **state)
 	recover_with_peer_reset_pending();
 	peer_is_listed = false;
 	run_recovery((struct health_report){ .admitted = true }, sizeof(sent));
-	assert_true(continue_conn_resets());
+	assert_true(retry_pending_conn_resets());
 	assert_int_equal(nr_resets, 0);
 }
 
@@ -255,7 +255,7 @@ static void test_reset_is_not_postponed_for_an_older_daemon(void **state)
 	peer_is_listed = true;
 	run_recovery((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
 	peer_is_listed = false;
-	assert_true(continue_conn_resets());
+	assert_true(retry_pending_conn_resets());
 	assert_int_equal(nr_resets, 0);
 }
 

@@ -194,7 +194,7 @@ bool __wrap_dlm_fix_is_loaded(void)
 	return has_dlm_fix;
 }
 
-int __wrap_refuse_mount_if_dlm_fix_needed(const char *name, const char *ls)
+int __wrap_refuse_mount_if_direct_io_in_use(const char *name, const char *ls)
 {
 	return dlm_fix_error;
 }
@@ -348,8 +348,8 @@ static void test_daemon_replays_journal_that_dlm_cannot_identify(void **state)
 		ls->member_list = (struct member_list){ .members = { member }, .nr_members = 1 };
 		ls->orphans.excess_members = previous == EXCESS_MEMBERS;
 		if (previous != INTERRUPTED)
-			on_finish(NULL, ls);
-		on_start(NULL, &change, ls);
+			ls_on_group_finish(NULL, ls);
+		ls_on_group_start(NULL, &change, ls);
 		assert_int_equal(ls->orphans.need == REPLAY_REQUIRED, previous != FINISHED);
 	}
 }
@@ -467,7 +467,7 @@ static void test_journals_are_replayed_for_a_possible_first_mounter(void **state
 			.members = { members[0], members[1] }, .nr_members = c->nr_before,
 		};
 		waits_for_journal_id = !c->has_journal;
-		on_start(NULL, &change, ls);
+		ls_on_group_start(NULL, &change, ls);
 		waits_for_journal_id = false;
 		replayed_orphans = false;
 		replay_has_disk_error = c->disk_error;
@@ -505,8 +505,10 @@ static struct lockspace *recover_with_addr_in_use(void)
 	lockspaces = ls_alloc();
 	lockspaces->member_list =
 		(struct member_list){ .members = { failed_member }, .nr_members = 1 };
-	on_start(NULL, &change, ls);
-	/* Remove the members, so that comms_ensure_members() does not prevent the DLM's start. */
+	ls_on_group_start(NULL, &change, ls);
+	/*
+	 * Remove the members, so that comms_ensure_member_addrs() does not prevent the DLM's start.
+	 */
 	ls->saved.change.nr_members = 0;
 	ls->orphans.nr_unreported = 0;
 	return ls;
@@ -593,10 +595,10 @@ static void test_new_member_does_not_report_gfs2_as_resumed(void **state)
 	};
 	struct lockspace *ls = ls_alloc();
 
-	on_start(NULL, &change, ls);
+	ls_on_group_start(NULL, &change, ls);
 	assert_false(ls->orphans.has_resumed);
 	ls->has_resumed = true;
-	on_start(NULL, &change, ls);
+	ls_on_group_start(NULL, &change, ls);
 	assert_true(ls->orphans.has_resumed);
 }
 
@@ -728,7 +730,7 @@ static void test_fenced_node_is_not_added_to_dlm_comms_again(void **state)
 	fake_set_responder(reply_with_view);
 	assert_true(comms_init(cluster, lockspaces_need_node_addr));
 	before_fence = save_handover_state(comms_save_or_restore);
-	assert_true(comms_remove_fenced(2, 9));
+	assert_true(comms_remove_fenced_node(2, 9));
 	after_fence = save_handover_state(comms_save_or_restore);
 	load_handover_state(comms_save_or_restore, before_fence);
 	assert_true(comms_sync());
@@ -751,15 +753,15 @@ static void test_direct_io_check_is_repeated_before_first_dlm_start(void **state
 	struct lockspace ls = { .state = LS_WAIT_START };
 
 	dlm_fix_error = -EPERM;
-	assert_int_equal(ls_recheck_dlm_fix(&ls), 0);
+	assert_int_equal(ls_recheck_direct_io_fix(&ls), 0);
 	ls.state = LS_PREPARING;
-	assert_int_equal(ls_recheck_dlm_fix(&ls), -EPERM);
+	assert_int_equal(ls_recheck_direct_io_fix(&ls), -EPERM);
 	/*
 	 * Once the DLM has started, the check is skipped. Any later request for direct I/O is
 	 * cancelled by the requesting host, which finds this node in the lockspace's group.
 	 */
 	ls.member_list.nr_members = 1;
-	assert_int_equal(ls_recheck_dlm_fix(&ls), 0);
+	assert_int_equal(ls_recheck_direct_io_fix(&ls), 0);
 	dlm_fix_error = 0;
 }
 
@@ -928,16 +930,16 @@ static void test_rejection_fails_the_mount_but_an_eviction_does_not(void **state
 {
 	struct lockspace ls = { 0 };
 
-	on_ended(NULL, -ECONNABORTED, &ls);
+	ls_on_group_ended(NULL, -ECONNABORTED, &ls);
 	assert_int_equal(ls.rejection, 0);
-	on_ended(NULL, -ENOSPC, &ls);
+	ls_on_group_ended(NULL, -ENOSPC, &ls);
 	assert_int_equal(ls.rejection, -ENOSPC);
 	assert_string_equal(last_error, ": cannot mount: rejected");
-	on_ended(NULL, -EINVAL, &ls);
+	ls_on_group_ended(NULL, -EINVAL, &ls);
 	assert_non_null(strstr(last_error, "with the in-kernel DLM consumer (vcs_dlm)"));
 	/* If the filesystem is already mounted, a rejection by the group is fatal to vcs-dlmd. */
 	ls.member_list.nr_members = 1;
-	expect_assert_failure(on_ended(NULL, -ENOSPC, &ls));
+	expect_assert_failure(ls_on_group_ended(NULL, -ENOSPC, &ls));
 }
 
 /*
