@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The text form of the disk list, for the modules and the tools. Entries are separated by '+'. An
- * entry is the name of a disk, followed by "@" and the disk's state unless the disk is active:
+ * Parser for the list of shared disks, used by both the kernel modules and the user-space tools.
+ * Entries are separated by '+'. An entry is the name of a disk, followed by "@" and the disk's
+ * state unless the disk is active:
  *
  *	naa.600a01+naa.600a02@registering
  */

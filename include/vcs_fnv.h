@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * FNV-1a, for the modules and the tools. The results are stored on disk and
- * compared between nodes, so they must not depend on a kernel or library version.
- * Start with FNV*_BASIS; pass a result back in to hash more data.
+ * The FNV-1a hash, used by both the kernel modules and the user-space tools. The results are stored
+ * on disk and compared between nodes, so they must not depend on a kernel or library version. Start
+ * with FNV*_BASIS; pass a result back in to hash more data.
  */
 #ifndef _VCS_FNV_H
 #define _VCS_FNV_H

@@ -118,7 +118,7 @@
 	[VCS_LOG_PROVIDER] = "provider", \
 	[VCS_LOG_SYNC] = "sync"
 
-/* VCS_FEATURE_*, indexed by bit number */
+/* Names of the VCS_FEATURE_* flags, indexed by bit number */
 #define VCS_FEATURE_NAMES \
 	[0] = "agreed-messages", \
 	[1] = "pre-quorum-fence", \

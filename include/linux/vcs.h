@@ -35,7 +35,7 @@ struct vcs_uuid {
  * @joined_generation: generation of the first view that contained this incarnation
  * @nodeid: node ID; nonzero, and not necessarily consecutive
  * @votes: quorum votes; may be 0
- * @flags: passed from the provider to the core; of no use to consumers
+ * @flags: ``VCS_MEMBER_*`` flags that the provider sets for the core; consumers should ignore them
  * @addr: the node's cluster address (AF_INET or AF_INET6, port 0), or AF_UNSPEC if the provider
  *        does not know it
  */
@@ -90,7 +90,7 @@ struct vcs_recovery_id {
 	u64 seq;
 };
 
-/* For vcs_listener_send(): deliver the message between two recoveries. */
+/* Pass to vcs_listener_send() to have a message delivered while no recovery is in progress. */
 #define VCS_NO_RECOVERY	((struct vcs_recovery_id){ 0 })
 
 /**
@@ -163,8 +163,9 @@ struct vcs_change {
  *        vcs_listener_stopped(), from this callback or later. Stopping must not wait for another
  *        listener, another node, a lock grant or a fence. If the listener has not yet completed its
  *        last start(), that start is aborted.
- * @start: Required. All members have stopped, and the failed ones are fenced. Recover from @change,
- *         then call vcs_listener_done(), from this callback or later.
+ * @start: Required. All members have stopped, and the failed ones are fenced. Perform the recovery
+ *        for the membership change @change, then call vcs_listener_done(), from this callback or
+ *        later.
  * @finish: Optional. All members have completed the recovery that the last start() announced.
  * @message: Optional. Member @nodeid, possibly the local node, sent @data with vcs_listener_send().
  *           All members receive the same messages in the same order. @data is valid until the
@@ -370,8 +371,8 @@ void vcs_listener_withdraw(struct vcs_listener *listener);
  *         clears it
  *
  * "vcsctl status" and "vcsctl listener list" show @cause. While the core blocks the listener, for
- * example for a fence, they show the core's reason instead. Call this function for any wait that
- * can last more than a few seconds.
+ * example for a fence, they show the core's reason instead. Call this function whenever the
+ * consumer may have to wait more than a few seconds.
  *
  * Context: Process context. May sleep. Allowed in a callback.
  */

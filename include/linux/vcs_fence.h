@@ -20,12 +20,12 @@
  * @id: request ID, unique since vcs.ko was loaded
  * @timeout_ms: time after which the core records VCS_FENCE_UNKNOWN; begin() may reduce this value
  * @need_power_off: storage fencing is not sufficient; the target must be powered off
- * @delay_ms: how long the method must wait before fencing, so that the target wins a fence race
- *            with this node. Do not wait if the target is already off. Always 0 for methods without
- *            handles_delay.
+ * @delay_ms: how long the method must wait before fencing, so that the target survives if it and
+ *            this node try to fence each other. Do not wait if the target is already off. Always 0
+ *            for methods without handles_delay.
  * @lease_ms: time from a VCS_FENCE_STORAGE result until the target is certain to be powered off, or
  *            0 if the target may keep running. The method sets this field before it reports the
- *            result. Every member runs its own timer for the lease.
+ *            result. Every member counts this time down with its own timer.
  * @reason: human-readable reason for the fence
  */
 struct vcs_fence_request {

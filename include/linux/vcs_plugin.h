@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Virtual Cluster Switch: what membership providers and fence methods have in common.
+ * Virtual Cluster Switch: declarations shared by membership providers and fence methods.
  *
  * Include <linux/vcs_provider.h> or <linux/vcs_fence.h> instead of this file.
  */
@@ -132,9 +132,9 @@ void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *in
  * @incarnation: the incarnation of that node, or 0
  * @fmt: printf format; the text is truncated to VCS_TEXT_MAX characters
  *
- * The kernel does not know the names of the nodes. In this text and in every reason, write a node
- * as "{node 2}", and several as "{node 2,3}". vcsctl replaces such a reference with the names. The
- * kernel log and sysfs omit the braces.
+ * The kernel does not know the names of the nodes. In log text and in every reason string, write a
+ * node as "{node 2}", and several as "{node 2,3}". vcsctl replaces such a reference with the names.
+ * The kernel log and sysfs omit the braces.
  *
  * Never log a secret: reading the log requires no privilege.
  *

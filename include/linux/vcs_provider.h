@@ -260,7 +260,7 @@ void vcs_set_provider_data(struct vcs_cluster *cluster, void *data);
  */
 void *vcs_provider_data(const struct vcs_cluster *cluster);
 
-/* Provider calls */
+/* Provider calls: the functions through which a provider reports to the core */
 
 /**
  * vcs_publish_view() - publish a decided view, waiting for memory if necessary
@@ -431,10 +431,11 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
  * @suspect: true to set the mark, false to clear it
  * @reason: human-readable explanation, or NULL
  *
- * The mark is shown to administrators, and survives a view change. Clearing the mark cancels a
- * pending vcs_provider_fence() that was requested while the member was suspect. The exception is a
- * fence that was requested within 30 seconds of an earlier cancellation for the same member.
- * Without this exception, a flapping link could postpone fencing forever.
+ * A member is suspect if the provider thinks it may have failed. The mark is shown to
+ * administrators, and survives a view change. Clearing the mark cancels a pending
+ * vcs_provider_fence() that was requested while the member was suspect. The exception is a fence
+ * that was requested within 30 seconds of an earlier cancellation for the same member. Without this
+ * exception, a flapping link could postpone fencing forever.
  *
  * Context: Process context. May sleep.
  */

@@ -141,7 +141,7 @@ static void stale_recovery_progress_is_rejected_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			vcs_groups_set_recovery_step(all, 9, 2, 21, VCS_STEP_STOPPED));
 	KUNIT_EXPECT_EQ(test, -EPROTO, vcs_groups_set_recovery_step(all, 9, 1, 10, VCS_STEP_DONE));
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_group_count_message(group, 8));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_group_count_delivered_msg(group, 8));
 	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_leave(all, 2, 20, 2, VCS_SLOT_LEFT));
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_groups_join(all, "a", group->level, true, 3, 30, 1));
 	KUNIT_EXPECT_EQ(test, VCS_STEP_NONE,

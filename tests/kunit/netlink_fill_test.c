@@ -200,7 +200,7 @@ static void log_attrs_match_entry_test(struct kunit *test)
 		.seq = 1, .time_ns = 2, .incarnation = 3, .generation = 4,
 		.nodeid = 5, .code = VCS_LOG_SYNC, .text = "words",
 	};
-	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fill_log(skb, entry));
+	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fill_log_entry(skb, entry));
 	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_LOG_SEQ), 1);
 	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_TIME_NS), 2);
 	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_INCARNATION), 3);
@@ -217,7 +217,7 @@ static int fill_cluster(const struct vcs_log_entry *entry)
 
 static int fill_log(const struct vcs_log_entry *entry)
 {
-	return vcs_nl_fill_log(skb, entry);
+	return vcs_nl_fill_log_entry(skb, entry);
 }
 
 /* Expects @fill to return -EMSGSIZE for each buffer size that is too small. */

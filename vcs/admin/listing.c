@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The listings (see listing.h). To expose a new value, add a field to the listing's row struct and
- * a COLUMN() entry to its column array.
+ * The tables of nodes, listeners, fences and so on that netlink and sysfs show (see listing.h). To
+ * expose a new value, add a field to the listing's row struct and a COLUMN() entry to its column
+ * array.
  */
 #include <kunit/visibility.h>
 #include <linux/mm.h>
@@ -15,7 +16,7 @@
 #include "listener/listener.h"
 #include "listing.h"
 
-/* Extra capacity for rows that are added between counting and copying. */
+/* Extra rows to allocate for a snapshot, in case the listing grows after its rows are counted. */
 #define SPARE_ROWS	8
 
 #define COLUMN(_row, _member, _attr, _format, _file)			\
@@ -64,7 +65,7 @@ static int copy_provider_row(const struct vcs_provider *provider, u32 in_use, vo
 	return 0;
 }
 
-static u32 copy_providers(struct vcs_cluster *unused, void *rows, u32 capacity)
+static u32 copy_provider_rows(struct vcs_cluster *unused, void *rows, u32 capacity)
 {
 	struct provider_copy copy = { .rows = rows, .capacity = capacity };
 
@@ -89,7 +90,7 @@ static const struct vcs_column provider_columns[] = {
 
 const struct vcs_listing vcs_provider_listing = {
 	.row_size = sizeof(struct vcs_provider_info),
-	.copy = copy_providers,
+	.copy = copy_provider_rows,
 	.name = format_provider_row_name,
 	.columns = provider_columns,
 };
@@ -100,7 +101,7 @@ struct node_info {
 	enum vcs_node_state state;
 };
 
-static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 capacity)
+static u32 copy_node_rows(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	struct node_info *to = rows;
 	const struct vcs_view *view;
@@ -139,12 +140,12 @@ static const struct vcs_column node_columns[] = {
 
 const struct vcs_listing vcs_node_listing = {
 	.row_size = sizeof(struct node_info),
-	.copy = copy_nodes,
+	.copy = copy_node_rows,
 	.name = format_node_row_name,
 	.columns = node_columns,
 };
 
-static u32 copy_listeners(struct vcs_cluster *cluster, void *rows, u32 capacity)
+static u32 copy_listener_rows(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	struct vcs_listener_info *to = rows, info;
 	u32 i;
@@ -176,13 +177,13 @@ static const struct vcs_column listener_columns[] = {
 
 const struct vcs_listing vcs_listener_listing = {
 	.row_size = sizeof(struct vcs_listener_info),
-	.copy = copy_listeners,
+	.copy = copy_listener_rows,
 	.name = format_listener_row_name,
 	.columns = listener_columns,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_listing);
 
-static u32 copy_group_members(struct vcs_cluster *cluster, void *rows, u32 capacity)
+static u32 copy_group_member_rows(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	u32 nr;
 
@@ -204,11 +205,11 @@ static const struct vcs_column group_columns[] = {
 
 const struct vcs_listing vcs_group_listing = {
 	.row_size = sizeof(struct vcs_group_info),
-	.copy = copy_group_members,
+	.copy = copy_group_member_rows,
 	.columns = group_columns,
 };
 
-static u32 copy_fences(struct vcs_cluster *cluster, void *rows, u32 capacity)
+static u32 copy_fence_rows(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	struct vcs_fence_info *to = rows, info;
 	u32 i;
@@ -245,13 +246,13 @@ static const struct vcs_column fence_columns[] = {
 
 const struct vcs_listing vcs_fence_listing = {
 	.row_size = sizeof(struct vcs_fence_info),
-	.copy = copy_fences,
+	.copy = copy_fence_rows,
 	.name = format_fence_row_name,
 	.columns = fence_columns,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_fence_listing);
 
-static u32 copy_fence_methods(struct vcs_cluster *cluster, void *rows, u32 capacity)
+static u32 copy_fence_method_rows(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	struct vcs_fence_method_info *to = rows;
 	u32 nr = cluster->options.nr_methods, i;
@@ -282,7 +283,7 @@ static const struct vcs_column fence_method_columns[] = {
 
 const struct vcs_listing vcs_fence_method_listing = {
 	.row_size = sizeof(struct vcs_fence_method_info),
-	.copy = copy_fence_methods,
+	.copy = copy_fence_method_rows,
 	.name = format_fence_method_row_name,
 	.columns = fence_method_columns,
 };

@@ -53,7 +53,8 @@ struct vcs_provider_info {
 	u32 in_use;
 };
 
-extern const struct vcs_listing vcs_provider_listing;	/* global; copy() ignores @cluster */
+/* not per cluster; copy() ignores @cluster */
+extern const struct vcs_listing vcs_provider_listing;
 extern const struct vcs_listing vcs_node_listing;
 extern const struct vcs_listing vcs_listener_listing;
 extern const struct vcs_listing vcs_group_listing;

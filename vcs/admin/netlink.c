@@ -49,7 +49,7 @@ static const char *extack_format_quoted(const char *prefix, const char *str, con
 }
 
 /* Sets the extack message for @err and returns @err. @bad_opt is the rejected option, or "". */
-static int report_join_error(struct genl_info *info, int err, const char *bad_opt)
+static int set_join_error_extack(struct genl_info *info, int err, const char *bad_opt)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 
@@ -121,7 +121,7 @@ static int parse_request_and_join(struct sk_buff *skb, struct genl_info *info)
 	err = join_parse_nodes(info, &request);
 	if (!err) {
 		err = __vcs_join_cluster(genl_info_net(info), &request, bad_opt, sizeof(bad_opt));
-		err = report_join_error(info, err, bad_opt);
+		err = set_join_error_extack(info, err, bad_opt);
 	}
 	kvfree(request.nodes);
 	return err;
@@ -151,7 +151,7 @@ int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 	return err;
 }
 
-static int report_leave_error(struct genl_info *info, int err, bool evicted)
+static int set_leave_error_extack(struct genl_info *info, int err, bool evicted)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 
@@ -189,10 +189,10 @@ int vcs_nl_leave_doit(struct sk_buff *skb, struct genl_info *info)
 		err = 0;
 	evicted = READ_ONCE(cluster->state) == VCS_CLUSTER_EVICTED;
 	vcs_cluster_put(cluster);
-	return err ? report_leave_error(info, err, evicted) : 0;
+	return err ? set_leave_error_extack(info, err, evicted) : 0;
 }
 
-static int report_fence_error(struct genl_info *info, int err)
+static int set_fence_error_extack(struct genl_info *info, int err)
 {
 	struct nlattr *nodeid = info->attrs[VCS_A_NODEID];
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
@@ -221,7 +221,10 @@ static int report_fence_error(struct genl_info *info, int err)
 	}
 }
 
-/* Reads INCARNATION into *@incarnation. Returns @incarnation, or NULL without that attribute. */
+/*
+ * Stores the request's INCARNATION attribute in *@incarnation and returns that pointer. Returns
+ * NULL if the attribute is absent.
+ */
 static const u64 *get_optional_incarnation(struct genl_info *info, u64 *incarnation)
 {
 	struct nlattr *attr = info->attrs[VCS_A_INCARNATION];
@@ -257,10 +260,10 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 		return vcs_nl_error(info->extack,
 				    info->attrs[VCS_A_INCARNATION], err,
 				    "INCARNATION: the current member has a different incarnation; see GET_NODE");
-	return err ? report_fence_error(info, err) : 0;
+	return err ? set_fence_error_extack(info, err) : 0;
 }
 
-static int report_confirm_error(struct genl_info *info, int err)
+static int set_fence_confirm_error_extack(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EOPNOTSUPP:
@@ -282,7 +285,7 @@ static int report_confirm_error(struct genl_info *info, int err)
 				    info->attrs[VCS_A_INCARNATION], err,
 				    "INCARNATION: the pending fence is for a different incarnation; see GET_FENCE");
 	default:
-		return report_fence_error(info, err);
+		return set_fence_error_extack(info, err);
 	}
 }
 
@@ -305,7 +308,7 @@ int vcs_nl_fence_confirm_doit(struct sk_buff *skb, struct genl_info *info)
 				       get_optional_incarnation(info, &incarnation));
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
-	return err ? report_confirm_error(info, err) : 0;
+	return err ? set_fence_confirm_error_extack(info, err) : 0;
 }
 
 int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
@@ -346,7 +349,7 @@ struct genl_family vcs_genl_family __ro_after_init = {
 	.parallel_ops = true,
 	.module = THIS_MODULE,
 	.pre_doit = vcs_nl_check_perm,
-	.resv_start_op = VCS_CMD_JOIN + 1,	/* JOIN does its own strict validation */
+	.resv_start_op = VCS_CMD_JOIN + 1,	/* the JOIN handler validates its request itself */
 	.ops = vcs_nl_ops,
 	.n_ops = ARRAY_SIZE(vcs_nl_ops),
 	.mcgrps = vcs_genl_groups,

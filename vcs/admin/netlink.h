@@ -24,7 +24,7 @@ static inline int vcs_nl_put_u64(struct sk_buff *skb, enum vcs_attr type, u64 va
 	return nla_put_u64_64bit(skb, type, value, VCS_A_PAD);
 }
 
-/* netlink_attr.c */
+/* Defined in netlink_attr.c */
 /* Sets the extack message and the offending attribute, and returns @err. */
 int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,
 		 int err, const char *text);
@@ -39,22 +39,22 @@ struct vcs_cluster *vcs_nl_lookup_cluster_incl_ended(struct net *net,
 						     struct nlattr **attrs,
 						     struct netlink_ext_ack *extack);
 
-/* netlink_nodelist.c */
+/* Defined in netlink_nodelist.c */
 /*
  * Parses the NODE attributes into the zeroed array @nodes, or only counts them if @nodes is NULL.
  * Returns the number of nodes or a negative errno.
  */
 int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max);
 
-/* netlink_fill.c */
-int vcs_nl_fill_log(struct sk_buff *skb, const struct vcs_log_entry *entry);
+/* Defined in netlink_fill.c */
+int vcs_nl_fill_log_entry(struct sk_buff *skb, const struct vcs_log_entry *entry);
 int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster);
 
-/* netlink_fence.c */
+/* Defined in netlink_fence.c */
 int vcs_nl_fence_init(void);
 void vcs_nl_fence_exit(void);
 
-/* netlink_listener.c */
+/* Defined in netlink_listener.c */
 int vcs_nl_send_listener_ready(struct net *net, u32 port, const char *cluster,
 			       const char *listener);
 int vcs_nl_listener_init(void);

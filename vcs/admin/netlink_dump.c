@@ -28,16 +28,16 @@ struct dump {
 	u32 next;
 	u64 log_next;
 	u64 log_end;
-	int err;			/* set by the start callback, reported by dumpit */
+	int err;			/* error from the start callback, for dumpit to report */
 	const char *errmsg;
 };
 
-static struct dump *dump_ctx(struct netlink_callback *cb)
+static struct dump *dump_ctx_from_cb(struct netlink_callback *cb)
 {
 	return (struct dump *)cb->args[0];
 }
 
-static void dump_free(struct dump *dump)
+static void dump_ctx_free(struct dump *dump)
 {
 	u32 i;
 
@@ -52,8 +52,8 @@ static void dump_free(struct dump *dump)
 
 int vcs_nl_dump_done(struct netlink_callback *cb)
 {
-	if (dump_ctx(cb))
-		dump_free(dump_ctx(cb));
+	if (dump_ctx_from_cb(cb))
+		dump_ctx_free(dump_ctx_from_cb(cb));
 	cb->args[0] = 0;
 	return 0;
 }
@@ -93,7 +93,8 @@ static struct dump *dump_ctx_alloc_for_cluster(struct netlink_callback *cb)
 
 static int dump_report_saved_error(struct netlink_callback *cb)
 {
-	return vcs_nl_error(cb->extack, NULL, dump_ctx(cb)->err, dump_ctx(cb)->errmsg);
+	return vcs_nl_error(cb->extack, NULL, dump_ctx_from_cb(cb)->err,
+			    dump_ctx_from_cb(cb)->errmsg);
 }
 
 /*
@@ -101,7 +102,7 @@ static int dump_report_saved_error(struct netlink_callback *cb)
  * was allocated. Otherwise returns -ENOMEM and frees the dump context, because netlink does not
  * call done() after a failed start().
  */
-static int dump_free_if_alloc_failed(struct netlink_callback *cb, bool allocated)
+static int dump_ctx_free_if_alloc_failed(struct netlink_callback *cb, bool allocated)
 {
 	if (allocated)
 		return 0;
@@ -121,7 +122,7 @@ static int dump_put_message(struct sk_buff *skb, struct netlink_callback *cb, fi
 			  &vcs_genl_family, NLM_F_MULTI, dump_get_genl_cmd(cb));
 	if (!hdr)
 		return -EMSGSIZE;
-	err = fill(skb, dump_ctx(cb), index);
+	err = fill(skb, dump_ctx_from_cb(cb), index);
 	if (err)
 		genlmsg_cancel(skb, hdr);
 	else
@@ -131,7 +132,7 @@ static int dump_put_message(struct sk_buff *skb, struct netlink_callback *cb, fi
 
 static int dump_put_remaining_msgs(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fill)
 {
-	struct dump *dump = dump_ctx(cb);
+	struct dump *dump = dump_ctx_from_cb(cb);
 	int err;
 
 	if (dump->err)
@@ -144,7 +145,7 @@ static int dump_put_remaining_msgs(struct sk_buff *skb, struct netlink_callback 
 	return skb->len;
 }
 
-/* Listings */
+/* Dumps of listings: providers, nodes, listeners, groups, fences and fence methods */
 
 static const struct vcs_listing *const listings[] = {
 	[VCS_CMD_GET_PROVIDER] = &vcs_provider_listing,
@@ -177,10 +178,10 @@ int vcs_nl_listing_dump_start(struct netlink_callback *cb)
 		dump->rows = vcs_listeners_list_unattached(sock_net(cb->skb->sk), &dump->nr);
 	else
 		dump->rows = vcs_listing_snapshot(dump->listing, dump->cluster, &dump->nr);
-	return dump_free_if_alloc_failed(cb, dump->rows);
+	return dump_ctx_free_if_alloc_failed(cb, dump->rows);
 }
 
-static int put_column(struct sk_buff *skb, const struct vcs_column *column, const void *row)
+static int put_column_attr(struct sk_buff *skb, const struct vcs_column *column, const void *row)
 {
 	const void *value = row + column->offset;
 
@@ -205,13 +206,13 @@ static int put_column(struct sk_buff *skb, const struct vcs_column *column, cons
 	}
 }
 
-static int fill_row(struct sk_buff *skb, struct dump *dump, u32 index)
+static int fill_listing_row_attrs(struct sk_buff *skb, struct dump *dump, u32 index)
 {
 	const void *row = dump->rows + index * dump->listing->row_size;
 	const struct vcs_column *column;
 
 	for (column = dump->listing->columns; column->attr; column++)
-		if (put_column(skb, column, row))
+		if (put_column_attr(skb, column, row))
 			return -EMSGSIZE;
 	return 0;
 }
@@ -219,7 +220,7 @@ static int fill_row(struct sk_buff *skb, struct dump *dump, u32 index)
 #define LISTING_DUMPIT(op)							\
 int vcs_nl_##op##_dumpit(struct sk_buff *skb, struct netlink_callback *cb)	\
 {										\
-	return dump_put_remaining_msgs(skb, cb, fill_row);			\
+	return dump_put_remaining_msgs(skb, cb, fill_listing_row_attrs);	\
 }
 
 LISTING_DUMPIT(get_provider)
@@ -229,7 +230,7 @@ LISTING_DUMPIT(get_group)
 LISTING_DUMPIT(get_fence)
 LISTING_DUMPIT(get_fence_method)
 
-/* Clusters */
+/* GET_CLUSTER: the status of one cluster, or a dump of all clusters */
 
 int vcs_nl_get_cluster_doit(struct sk_buff *skb, struct genl_info *info)
 {
@@ -300,7 +301,7 @@ int vcs_nl_cluster_dump_start(struct netlink_callback *cb)
 	capacity = count_clusters(vn, list);
 	dump->clusters = kvcalloc(capacity + 1, sizeof(*dump->clusters), GFP_KERNEL);
 	if (!dump->clusters)
-		return dump_free_if_alloc_failed(cb, false);
+		return dump_ctx_free_if_alloc_failed(cb, false);
 
 	mutex_lock(&vn->lock);
 	list_for_each_entry(cluster, list, node)
@@ -326,7 +327,7 @@ int vcs_nl_get_cluster_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 	return dump_put_remaining_msgs(skb, cb, fill_cluster);
 }
 
-/* Cluster log */
+/* GET_LOG: a dump of the cluster log */
 
 int vcs_nl_log_dump_start(struct netlink_callback *cb)
 {
@@ -347,7 +348,7 @@ int vcs_nl_log_dump_start(struct netlink_callback *cb)
 
 int vcs_nl_get_log_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 {
-	struct dump *dump = dump_ctx(cb);
+	struct dump *dump = dump_ctx_from_cb(cb);
 	struct vcs_log_entry entry;
 	void *hdr;
 
@@ -360,7 +361,7 @@ int vcs_nl_get_log_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 				  NLM_F_MULTI, VCS_CMD_GET_LOG);
 		if (!hdr)
 			break;
-		if (vcs_nl_fill_log(skb, &entry)) {
+		if (vcs_nl_fill_log_entry(skb, &entry)) {
 			genlmsg_cancel(skb, hdr);
 			break;
 		}

@@ -64,7 +64,10 @@ static bool daemon_id_is_in_use_locked(u32 owner)
 	return !owner;
 }
 
-/* Returns the owner ID of @sk, assigning an ID on the first call. Returns 0 if out of memory. */
+/*
+ * Returns the ID of the fence daemon with socket @sk, assigning an ID on the first call. Returns 0
+ * if out of memory.
+ */
 static u32 fence_daemon_get_or_assign_id(struct sock *sk)
 {
 	struct fence_daemon *new = kzalloc(sizeof(*new), GFP_KERNEL);
@@ -105,7 +108,7 @@ static int fill_accept_reply(struct sk_buff *skb, const char *cluster,
 	return 0;
 }
 
-static int report_accept_error(struct genl_info *info, int err)
+static int set_fence_accept_error_extack(struct genl_info *info, int err)
 {
 	struct nlattr *attr = info->attrs[VCS_A_REQUEST];
 
@@ -126,8 +129,8 @@ static int report_accept_error(struct genl_info *info, int err)
  * reply could not be sent. The daemon cannot report a result without that reply, so the request
  * would otherwise have to time out.
  */
-static void abort_accepted_request(struct net *net, const char *cluster, u32 owner,
-				   const struct vcs_fence_ticket *ticket)
+static void abort_accepted_fence_request(struct net *net, const char *cluster, u32 owner,
+					 const struct vcs_fence_ticket *ticket)
 {
 	vcs_fence_upcall_done(net, cluster, ticket->id, ticket->cookie, owner,
 			      VCS_FENCE_UNKNOWN,
@@ -185,7 +188,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 				      timeout ? nla_get_u32(timeout) : 0,
 				      &ticket);
 	if (err) {
-		err = report_accept_error(info, err);
+		err = set_fence_accept_error_extack(info, err);
 		goto free_reply;
 	}
 	err = fill_accept_reply(reply, cluster, &ticket);
@@ -196,7 +199,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 		err = genlmsg_reply(reply, info);
 	}
 	if (err)
-		abort_accepted_request(genl_info_net(info), cluster, owner, &ticket);
+		abort_accepted_fence_request(genl_info_net(info), cluster, owner, &ticket);
 	else
 		log_fence_attempt(info, VCS_LOG_FENCE_ATTEMPT, ticket.nodeid, ticket.incarnation,
 				  "fence daemon accepted the request");
@@ -208,7 +211,7 @@ free_reply:
 	return err;
 }
 
-static int report_fence_done_error(struct genl_info *info, int err)
+static int set_fence_done_error_extack(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -ENOENT:
@@ -250,7 +253,7 @@ static void log_late_fence_result(struct genl_info *info, u32 owner, const char 
  * Handles a FENCE_DONE without RESULT, with which the daemon reports an intermediate failure. Logs
  * the TEXT attribute, and leaves the request in progress.
  */
-static int log_intermediate_failure(struct genl_info *info, u32 owner)
+static int log_intermediate_fence_failure(struct genl_info *info, u32 owner)
 {
 	struct nlattr **attrs = info->attrs;
 	u64 incarnation;
@@ -265,7 +268,7 @@ static int log_intermediate_failure(struct genl_info *info, u32 owner)
 					  nla_get_u64(attrs[VCS_A_COOKIE]), owner,
 					  &nodeid, &incarnation);
 	if (err)
-		return report_fence_done_error(info, err);
+		return set_fence_done_error_extack(info, err);
 	log_fence_attempt(info, VCS_LOG_FENCE_FAILURE, nodeid, incarnation,
 			  nla_data(attrs[VCS_A_TEXT]));
 	return 0;
@@ -287,9 +290,9 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 			return err;
 	}
 	if (!owner)
-		return report_fence_done_error(info, -EPERM);
+		return set_fence_done_error_extack(info, -EPERM);
 	if (!attrs[VCS_A_RESULT])
-		return log_intermediate_failure(info, owner);
+		return log_intermediate_fence_failure(info, owner);
 	if (attrs[VCS_A_TEXT])
 		text = nla_data(attrs[VCS_A_TEXT]);
 	err = vcs_fence_upcall_done(genl_info_net(info),
@@ -299,7 +302,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 				    nla_get_u32(attrs[VCS_A_RESULT]), text);
 	if (err == -ESTALE)
 		log_late_fence_result(info, owner, text);
-	return err ? report_fence_done_error(info, err) : 0;
+	return err ? set_fence_done_error_extack(info, err) : 0;
 }
 
 /* Unlinks and returns a fence daemon in @net whose socket is closed, or NULL if there is none. */
@@ -352,8 +355,8 @@ int vcs_nl_fence_init(void)
 }
 
 /*
- * The list is freed without the lock: the netlink family is already unregistered, so no command can
- * be running, and the notifier is unregistered first.
+ * The list of fence daemons can be freed without fence_daemons_lock: the netlink family is already
+ * unregistered, so no command can be running, and the notifier is unregistered first.
  */
 void vcs_nl_fence_exit(void)
 {

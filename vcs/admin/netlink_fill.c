@@ -79,7 +79,7 @@ static void get_cluster_wait_reason_locked(struct vcs_cluster *cluster, char *te
 	}
 }
 
-static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
+static int put_view_attrs(struct sk_buff *skb, const struct vcs_view *view)
 {
 	if (nla_put(skb, VCS_A_UUID, VCS_UUID_LEN, view->uuid.id) ||
 	    vcs_nl_put_u64(skb, VCS_A_GENERATION, view->generation) ||
@@ -116,10 +116,10 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster)
 	     nla_put_flag(skb, VCS_A_AGENT_UNFENCE_PENDING)) ||
 	    (left && vcs_nl_put_u64(skb, VCS_A_GRACE_LEFT_MS, left)))
 		return -EMSGSIZE;
-	return view ? fill_view(skb, view) : 0;
+	return view ? put_view_attrs(skb, view) : 0;
 }
 
-int vcs_nl_fill_log(struct sk_buff *skb, const struct vcs_log_entry *entry)
+int vcs_nl_fill_log_entry(struct sk_buff *skb, const struct vcs_log_entry *entry)
 {
 	if (vcs_nl_put_u64(skb, VCS_A_LOG_SEQ, entry->seq) ||
 	    vcs_nl_put_u64(skb, VCS_A_TIME_NS, entry->time_ns) ||

@@ -17,8 +17,11 @@
 #include "netlink.h"
 #include "vcs_address.h"
 
-#define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time for a client to respond or restart */
-/* Large enough for a start callback with the maximum number of members and departed nodes. */
+#define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time a client has to respond or restart */
+/*
+ * Size of the reply buffer; enough for a start callback with the maximum number of members and
+ * departed nodes.
+ */
 #define REPLY_MAX	(32 * 1024)
 
 static int put_member(struct sk_buff *skb, const struct vcs_group_member *m,
@@ -56,7 +59,8 @@ static int put_membership_change(struct sk_buff *skb, const struct vcs_change *c
 	return err;
 }
 
-static int put_members_of_last_start(struct sk_buff *skb, const struct vcs_user_last_start *last)
+static int put_members_from_last_start_cb(struct sk_buff *skb,
+					  const struct vcs_user_last_start *last)
 {
 	int err = vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, last->recovery_seq);
 	struct nlattr *nest;
@@ -73,7 +77,7 @@ static int put_members_of_last_start(struct sk_buff *skb, const struct vcs_user_
 	return err;
 }
 
-static int report_listen_error(struct genl_info *info, int err)
+static int set_listen_error_extack(struct genl_info *info, int err)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 	struct nlattr *listener = info->attrs[VCS_A_LISTENER];
@@ -131,11 +135,11 @@ static int attach_client_and_fill_reply(struct vcs_cluster *cluster, struct sk_b
 					  &options, NETLINK_CB(skb).sk, info->snd_portid,
 					  &cookie, last);
 	if (err)
-		return report_listen_error(info, err);
+		return set_listen_error_extack(info, err);
 	/* The reply buffer is large enough, so adding these attributes cannot fail. */
 	err = vcs_nl_put_u64(reply, VCS_A_COOKIE, cookie);
 	if (!err)
-		err = put_members_of_last_start(reply, last);
+		err = put_members_from_last_start_cb(reply, last);
 	genlmsg_end(reply, hdr);
 	return err;
 }
@@ -195,7 +199,7 @@ static int put_callback_attrs(const struct vcs_user_call *call, void *arg)
 	}
 }
 
-static int report_stale_cookie(struct genl_info *info)
+static int set_stale_cookie_extack(struct genl_info *info)
 {
 	return vcs_nl_error(info->extack, info->attrs[VCS_A_COOKIE], -ESTALE,
 			    "COOKIE: unknown client; its listener has unregistered or timed out");
@@ -236,7 +240,7 @@ int vcs_nl_listener_next_doit(struct sk_buff *skb, struct genl_info *info)
 	err = reply_with_next_callback(info, cookie, NLMSG_GOODSIZE);
 	if (err == -EMSGSIZE)
 		err = reply_with_next_callback(info, cookie, REPLY_MAX);
-	return err == -ESTALE ? report_stale_cookie(info) : err;
+	return err == -ESTALE ? set_stale_cookie_extack(info) : err;
 }
 
 static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_listener_op op)
@@ -265,7 +269,7 @@ static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_list
 	return -EINVAL;
 }
 
-static int report_listener_op_error(struct genl_info *info, int err)
+static int set_listener_op_error_extack(struct genl_info *info, int err)
 {
 	struct nlattr **attrs = info->attrs;
 
@@ -275,7 +279,7 @@ static int report_listener_op_error(struct genl_info *info, int err)
 			return vcs_nl_error(info->extack, attrs[VCS_A_RECOVERY_SEQ],
 					    err,
 					    "RECOVERY_SEQ: this recovery has already completed or was aborted");
-		return report_stale_cookie(info);
+		return set_stale_cookie_extack(info);
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, attrs[VCS_A_DATA], err,
 				    "DATA: eight messages are in flight; retry after one has been delivered");
@@ -313,7 +317,7 @@ int vcs_nl_listener_op_doit(struct sk_buff *skb, struct genl_info *info)
 	if (err)
 		return err;
 	err = listener_op_dispatch(attrs, nla_get_u64(attrs[VCS_A_COOKIE]), op);
-	return err ? report_listener_op_error(info, err) : 0;
+	return err ? set_listener_op_error_extack(info, err) : 0;
 }
 
 int vcs_nl_send_listener_ready(struct net *net, u32 port, const char *cluster,

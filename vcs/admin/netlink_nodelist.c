@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * GET_NODELIST, SET_NODELIST and NODELIST_STORED. The provider owns the nodelist. The core only
- * adds a check for pending fences, because the provider has no access to the fence list.
+ * The netlink commands GET_NODELIST, SET_NODELIST and NODELIST_STORED. The provider owns the
+ * nodelist. The core only adds a check for pending fences, because the provider has no access to
+ * the fence list.
  *
  * Locking: the provider is called under cluster.lock, and only while provider_calls_closed is
  * false. Teardown sets that flag under the same lock before it calls leave(), so these calls cannot
@@ -56,7 +57,7 @@ static const struct {
 	{ -EIDRM, "this node was removed from the cluster; run the command on a remaining node" },
 };
 
-static int report_nodelist_error(struct genl_info *info, int err)
+static int set_nodelist_error_extack(struct genl_info *info, int err)
 {
 	size_t i;
 
@@ -157,7 +158,7 @@ static struct vcs_cluster *cluster_get_and_lock(struct genl_info *info)
 		return cluster;
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
-	return ERR_PTR(report_nodelist_error(info, err));
+	return ERR_PTR(set_nodelist_error_extack(info, err));
 }
 
 static void cluster_unlock_and_put(struct vcs_cluster *cluster)
@@ -311,7 +312,7 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
 			"forced nodelist change: an administrator confirmed that the missing nodes are powered off");
 	cluster_unlock_and_put(cluster);
-	return report_nodelist_error(info, err);
+	return set_nodelist_error_extack(info, err);
 }
 
 /* Calls @fn with a temporary, zeroed nodelist. Wipes the nodelist afterwards, as it holds keys. */
@@ -370,7 +371,7 @@ static int nodelist_mark_stored(struct genl_info *info, char **disks)
 		*disks = NULL;
 	}
 	cluster_unlock_and_put(cluster);
-	return report_nodelist_error(info, err);
+	return set_nodelist_error_extack(info, err);
 }
 
 int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)

@@ -76,7 +76,9 @@ static void log_entry_print(const struct vcs_cluster *cluster, const struct vcs_
 			  vcs_log_code_str(entry->code), node, text, repeats);
 }
 
-/* Event allocations must not block, because cluster teardown waits for the notify work. */
+/*
+ * Allocating an event message must not block, because cluster teardown waits for the notify work.
+ */
 #define EVENT_GFP	(GFP_NOWAIT | __GFP_NOWARN)
 
 struct event {

@@ -89,8 +89,9 @@ static ssize_t row_dir_show(struct kobject *kobj, struct attribute *attr, char *
 	u32 nr;
 
 	/*
-	 * Allocate without I/O. Memory reclaim could otherwise block on a filesystem that is
-	 * waiting for the cluster, and so block kobject_del(), which waits for this function.
+	 * Forbid I/O during memory reclaim. Reclaim could otherwise wait for a filesystem that is
+	 * waiting for the cluster. That would also block kobject_del(), which waits for this
+	 * function.
 	 */
 	noio = memalloc_noio_save();
 	rows = vcs_listing_snapshot(item->listing, item->cluster, &nr);
@@ -211,7 +212,7 @@ static void providers_dir_release(struct kobject *kobj)
 
 static vcs_kobj_ns_ptr providers_dir_namespace(vcs_kobj_const struct kobject *kobj)
 {
-	return vcs_kobj_ns(container_of(kobj, struct vcs_sysfs_net, kobj)->net);
+	return vcs_net_to_kobj_ns(container_of(kobj, struct vcs_sysfs_net, kobj)->net);
 }
 
 static const struct kobj_type net_type = {
@@ -300,7 +301,7 @@ struct vcs_sysfs {
 	struct listing_dir dirs[ARRAY_SIZE(cluster_dirs)];
 	struct kobject *disks_dir;
 	u32 nr_disks;			/* number of @disks that exist as files */
-	struct disk_attr disks[];	/* VCS_DISKS_MAX entries if there is a disk list */
+	struct disk_attr disks[];	/* length is VCS_DISKS_MAX, or 0 without a disk list */
 };
 
 struct cluster_attr {
@@ -402,7 +403,7 @@ static void cluster_kobj_release(struct kobject *kobj)
 
 static vcs_kobj_ns_ptr cluster_kobj_namespace(vcs_kobj_const struct kobject *kobj)
 {
-	return vcs_kobj_ns(read_pnet(&container_of(kobj, struct vcs_cluster, kobj)->net));
+	return vcs_net_to_kobj_ns(read_pnet(&container_of(kobj, struct vcs_cluster, kobj)->net));
 }
 
 static const struct kobj_type cluster_type = {
@@ -419,7 +420,7 @@ void vcs_sysfs_cluster_init(struct vcs_cluster *cluster)
 	kobject_init(&cluster->kobj, &cluster_type);
 }
 
-static void cluster_dirs_add(struct vcs_cluster *cluster)
+static void cluster_listing_dirs_add(struct vcs_cluster *cluster)
 {
 	struct vcs_sysfs *sysfs = cluster->notify.sysfs;
 	int i;
@@ -521,7 +522,7 @@ int vcs_sysfs_cluster_add(struct vcs_cluster *cluster)
 	}
 	cluster->kobj_added = true;
 	cluster->notify.sysfs = sysfs;
-	cluster_dirs_add(cluster);
+	cluster_listing_dirs_add(cluster);
 	kobject_uevent(&cluster->kobj, KOBJ_ADD);
 	return 0;
 }

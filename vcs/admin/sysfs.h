@@ -8,7 +8,10 @@
 int vcs_sysfs_init(void);
 void vcs_sysfs_exit(void);
 
-/* Manage /sys/cluster/NAME. For the calling rules, see cluster_init() in struct vcs_admin_ops. */
+/*
+ * These functions manage the directory /sys/cluster/NAME. For the calling rules, see cluster_init()
+ * in struct vcs_admin_ops.
+ */
 void vcs_sysfs_cluster_init(struct vcs_cluster *cluster);
 int vcs_sysfs_cluster_add(struct vcs_cluster *cluster);
 void vcs_sysfs_cluster_del(struct vcs_cluster *cluster);

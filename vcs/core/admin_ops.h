@@ -22,7 +22,10 @@ struct vcs_admin_ops {
 	void (*cluster_init)(struct vcs_cluster *cluster);
 	int (*cluster_add)(struct vcs_cluster *cluster);
 	void (*cluster_del)(struct vcs_cluster *cluster);
-	/* Called after the provider's join() and before its leave(), respectively. No lock held. */
+	/*
+	 * The first hook is called after the provider's join(), and the second before the
+	 * provider's leave(). No lock is held.
+	 */
 	void (*provider_joined)(struct vcs_cluster *cluster);
 	void (*provider_leaving)(struct vcs_cluster *cluster);
 	/* Called when a provider is registered or unregistered. Any context. */

@@ -74,7 +74,8 @@ struct vcs_cluster {
 	const struct vcs_subsys *subsys[VCS_SUBSYS_MAX];
 	u32 nr_subsys;
 	bool may_load;			/* provider and fence method modules may be autoloaded */
-	bool may_reboot;		/* the join's requester is permitted to reboot the host */
+	/* the process that requested the join had permission to reboot the host */
+	bool may_reboot;
 	bool joined_by_module;		/* joined with vcs_join_cluster(), not through netlink */
 
 	struct kref ref;
@@ -111,7 +112,7 @@ struct vcs_cluster {
 	char *join_options;		/* the options to pass to the provider */
 	struct vcs_nodelist_entry *join_nodes;
 	u32 nr_join_nodes;
-	u8 *blob;			/* serialized nodelist; wiped like @key */
+	u8 *blob;			/* serialized nodelist; wiped after the provider's join() */
 	u32 blob_len;
 	struct vcs_provider *provider;	/* holds a module reference; NULL while loading */
 	/* provider's private data; constant from join() to leave() */
@@ -128,7 +129,7 @@ struct vcs_cluster {
 	/* Fields used by membership/state.c */
 	bool quorate;			/* written with @lock held, read locklessly */
 	bool provider_quorate;		/* quorum state last reported by the provider */
-	u64 quorate_generation;		/* generation that @provider_quorate refers to */
+	u64 quorate_generation;		/* view generation that @provider_quorate applies to */
 	ktime_t quorate_since;		/* when @quorate last became true */
 	u64 grace_ends_ms;		/* deadline for the provider to reconnect; 0 if unknown */
 	char quorum_reason[VCS_REASON_MAX + 1];
@@ -138,7 +139,8 @@ struct vcs_cluster {
 	struct completion leave_ready;	/* completed when a deferred leave can proceed */
 	enum vcs_leave_how leave_how;
 	const char *self_evict_reason;	/* why this node must evict itself, or NULL */
-	bool leave_deferred;		/* leave waits for a state transfer or GROUP_LEAVE */
+	/* the leave is waiting for a state transfer or a GROUP_LEAVE */
+	bool leave_deferred;
 	bool leaving;			/* teardown has begun; new listeners are rejected */
 	bool provider_calls_closed;	/* set during teardown to reject provider calls */
 	atomic_t reboot_waiting;	/* the reboot notifier is waiting for the teardown */

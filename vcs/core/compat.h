@@ -22,7 +22,7 @@
 /* Type of a kobject's namespace tag: void * in older kernels, struct ns_common * in newer ones. */
 #define vcs_kobj_ns_ptr typeof(((const struct kobj_type *)NULL)->namespace(NULL))
 
-static inline vcs_kobj_ns_ptr vcs_kobj_ns(struct net *net)
+static inline vcs_kobj_ns_ptr vcs_net_to_kobj_ns(struct net *net)
 {
 	return __builtin_choose_expr(__same_type(vcs_kobj_ns_ptr,
 						 const struct ns_common *),

@@ -39,7 +39,8 @@ struct vcs_queued_event {
 		struct vcs_uuid uuid;
 		char listener[VCS_LISTENER_NAME_MAX + 1];
 	};
-	char text[VCS_TEXT_MAX + 1];	/* reason for the event, or what a listener waits for */
+	/* reason for the event, or what a listener is waiting for */
+	char text[VCS_TEXT_MAX + 1];
 };
 
 /* The vcs_event_post_*() functions queue an event for user space. The caller holds cluster.lock. */

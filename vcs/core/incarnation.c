@@ -2,11 +2,11 @@
 /*
  * Tracking of the node incarnations on this host.
  *
- * A joining node can assert that its earlier incarnations have stopped all I/O for good. The other
- * members then do not fence those incarnations. This file determines whether the local node may
- * make that assertion. An earlier incarnation can still be running on this host, because a deleted
- * network namespace continues to exist while a filesystem is mounted in it. Meanwhile, a new
- * namespace can take over the node's address and use the same storage.
+ * A joining node can declare that its earlier incarnations have permanently stopped all I/O. The
+ * other members then do not fence those incarnations. This file determines whether the local node
+ * may make that declaration. An earlier incarnation can still be running on this host, because a
+ * deleted network namespace continues to exist while a filesystem is mounted in it. Meanwhile, a
+ * new namespace can take over the node's address and use the same storage.
  *
  * Locking: incarnations_lock, a leaf spinlock, protects load_id, the history, the list of
  * incarnations of all network namespaces, and each struct vcs_incarnation on that list.

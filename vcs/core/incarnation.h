@@ -28,8 +28,9 @@ int vcs_incarnation_io_begin(struct vcs_cluster *cluster);
 /* Records that the last stateful listener has unregistered. */
 void vcs_incarnation_io_end(struct vcs_cluster *cluster);
 /*
- * Records that writes of this incarnation may still be in flight. When this node rejoins, it then
- * does not assert that the incarnation has stopped all I/O (vcs_join_info.prev_incarnations).
+ * Records that writes of this incarnation may still be in flight. On a rejoin, this node then does
+ * not tell the other members that the incarnation has stopped all I/O
+ * (vcs_join_info.prev_incarnations).
  */
 void vcs_incarnation_mark_io_in_flight(struct vcs_cluster *cluster);
 /* Records that this incarnation became a member; see vcs_join_info.prev_incarnations. */

@@ -16,7 +16,7 @@ struct vcs_log_entry {
 	u64 generation;
 	u32 nodeid;
 	u32 code;		/* enum vcs_log_code */
-	u32 count;		/* recent occurrences of this text, including this one */
+	u32 count;		/* times this text was logged recently, including this entry */
 	char text[VCS_TEXT_MAX + 1];
 };
 
@@ -49,9 +49,9 @@ int vcs_log_rejected_call(struct vcs_cluster *cluster, const char *call,
 void vcs_log_rejected_void_call(struct vcs_cluster *cluster, const char *func,
 				const char *reason, int err);
 
-/* log_ring.c */
+/* Defined in log_ring.c */
 int vcs_log_setup(struct vcs_cluster *cluster);
-/* On a rejoin, makes @cluster continue the log of @prev, the object from the previous join. */
+/* On a rejoin, makes @cluster share the log of @prev, the cluster object of the previous join. */
 void vcs_log_inherit_ring(struct vcs_cluster *cluster, const struct vcs_cluster *prev);
 void vcs_log_destroy(struct vcs_cluster *cluster);
 enum vcs_log_category vcs_log_code_category(enum vcs_log_code code);

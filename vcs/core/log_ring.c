@@ -87,8 +87,8 @@ static struct vcs_log_entry *ring_entry_at(struct vcs_log_ring *ring, int catego
 	return &ring->entries[category * VCS_LOG_ENTRIES + nr % VCS_LOG_ENTRIES];
 }
 
-static bool entry_is_repeat(const struct vcs_log_entry *prev,
-			    const struct vcs_log_entry *entry)
+static bool log_entry_is_duplicate(const struct vcs_log_entry *prev,
+				   const struct vcs_log_entry *entry)
 {
 	return prev->code == entry->code && prev->nodeid == entry->nodeid &&
 	       prev->incarnation == entry->incarnation &&
@@ -107,7 +107,7 @@ static u32 ring_nr_duplicates_locked(struct vcs_log_ring *ring, enum vcs_log_cat
 		return 0;
 	for (back = 1; back <= min_t(u64, nr, REPEAT_WINDOW_ENTRIES); back++) {
 		prev = ring_entry_at(ring, category, nr - back);
-		if (entry_is_repeat(prev, entry))
+		if (log_entry_is_duplicate(prev, entry))
 			return prev->count;
 	}
 	return 0;

@@ -76,7 +76,7 @@ static int parse_machine_id(struct vcs_options *options, const char *value)
 	return hex2bin(options->machine_id, value, VCS_MACHINE_ID_LEN);
 }
 
-static int parse_disks(struct vcs_options *options, const char *value)
+static int parse_disks_option(struct vcs_options *options, const char *value)
 {
 	if (!vcs_disk_list_is_valid(value))
 		return -EINVAL;
@@ -128,7 +128,7 @@ static const struct option {
 	{ "on_eviction=",	parse_on_eviction },
 	{ "fence=",		parse_fence_methods },
 	{ "fence_timeout=",	parse_fence_timeout },
-	{ "disks=",		parse_disks },
+	{ "disks=",		parse_disks_option },
 	{ "unfence_agent=",	parse_unfence_agent },
 	{ "callback_timeout=",	parse_callback_timeout },
 	{ "timeout_policy=",	parse_timeout_policy },

@@ -20,7 +20,7 @@ enum vcs_on_eviction {
 enum vcs_timeout_policy {
 	VCS_TIMEOUT_POLICY_REPORT,
 	VCS_TIMEOUT_POLICY_EVICT,	/* self-evict if a local listener blocks its group */
-	/* like EVICT; if quorate, also fence members whose listeners do not stop in time */
+	/* self-evict as above; if quorate, also fence members that do not stop in time */
 	VCS_TIMEOUT_POLICY_FENCE,
 };
 

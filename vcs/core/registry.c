@@ -73,7 +73,7 @@ static void registry_remove(struct vcs_registration *r)
 	list_del_init(&r->node);
 	mutex_unlock(&registry_lock);
 	wait_event(unregister_wait, !READ_ONCE(r->users));
-	/* Take the lock to ensure that the last registry_put() has left its critical section. */
+	/* Take and release the lock, to wait until the last registry_put() has dropped it. */
 	mutex_lock(&registry_lock);
 	mutex_unlock(&registry_lock);
 }

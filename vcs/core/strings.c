@@ -9,12 +9,12 @@
 
 #include "strings.h"
 
-static const char *enum_name(const char *const *names, size_t nr, u32 value)
+static const char *enum_value_name(const char *const *names, size_t nr, u32 value)
 {
 	return value < nr && names[value] ? names[value] : "unknown";
 }
 
-#define ENUM_NAME(names, value) enum_name(names, ARRAY_SIZE(names), value)
+#define ENUM_NAME(names, value) enum_value_name(names, ARRAY_SIZE(names), value)
 
 const char *vcs_cluster_state_str(enum vcs_cluster_state state)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A cluster's subsystems. No locking: the list is constant once the cluster is registered. */
+/*
+ * Maintains a cluster's list of subsystems, such as fencing and listeners, and calls their hooks.
+ * No locking: the list is constant once the cluster is registered.
+ */
 #include <linux/bug.h>
 
 #include "cluster.h"

@@ -130,7 +130,7 @@ TRACE_EVENT(vcs_listener_phase,
 		  __entry->recovery_seq, __get_str(waiting_for))
 );
 
-/* An agreed message was submitted (@from is 0) or delivered. */
+/* An agreed message was submitted or delivered. @from is the sender, or 0 for a submission. */
 TRACE_EVENT(vcs_msg,
 	TP_PROTO(const char *cluster, u32 from, const char *kind, u32 format,
 		 size_t len, int error),

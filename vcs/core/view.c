@@ -18,7 +18,7 @@ struct vcs_view *vcs_view_alloc(u32 nr_members)
 {
 	struct vcs_view *view;
 
-	/* Fail rather than block the provider in memory reclaim; the spare view is the fallback. */
+	/* Do not block the provider in memory reclaim. On failure, a preallocated view is used. */
 	view = kvzalloc(struct_size(view, members, nr_members),
 			GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN);
 	if (view)

@@ -8,7 +8,10 @@
 
 #include <linux/workqueue.h>
 
-/* To avoid deadlock, a work item may wait only for work on a queue declared before its own. */
+/*
+ * To avoid deadlock, a work item may wait only for work on a workqueue that is declared earlier in
+ * this file than its own workqueue.
+ */
 extern struct workqueue_struct *vcs_callback_wq;	/* listener callbacks */
 /* runs the core's state machines, which must not flush other work */
 extern struct workqueue_struct *vcs_wq;

@@ -36,7 +36,7 @@
 #define WARN_INTERVAL_MS	30000
 /* Delay the warning that no member can fence, as FENCE_CAPABLE messages may still be in flight. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
-/* Extend an attempt's timeout only if the projected duration exceeds it by more than this. */
+/* Extend a fence attempt's timeout only if the attempt is expected to overrun by more than this. */
 #define EXTEND_MIN_MS	1500
 
 #define for_each_op(op, fencing)					\
@@ -274,7 +274,7 @@ static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
 			       const struct vcs_fence_entry *entry)
 {
 	const struct vcs_member *next = vcs_fence_list_next_actor(&fencing->list, entry);
-	/* Time without quorum does not count towards the timeout, as fencing needs quorum. */
+	/* Restart the timeout when quorum is regained, because fencing needs quorum. */
 	u64 deadline = max(entry->local.since_ms, fencing->may_act_since_ms) +
 		       ACTOR_GRACE_MS;
 
@@ -360,9 +360,9 @@ static void advertise_can_fence_locked(struct vcs_fencing *fencing, bool capable
 	bool advertised;
 
 	/*
-	 * Find out what this node last advertised. Trust capable_sent only if FENCE_CAPABLE was
-	 * sent in this view, as a view change may drop the message. Otherwise, check the fence
-	 * list.
+	 * Find out what this node last advertised. If FENCE_CAPABLE was sent in this view, use the
+	 * value that was sent. Otherwise use the value in the fence list, because a view change may
+	 * have dropped the message.
 	 */
 	self = vcs_view_member(list->view, cluster->local_nodeid);
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
@@ -376,7 +376,8 @@ static void advertise_can_fence_locked(struct vcs_fencing *fencing, bool capable
 }
 
 /*
- * Advance all fences. Returns the delay until the next check in ms, or 0 if none is needed.
+ * Start, continue or monitor the attempt for each pending fence. Returns the delay until the next
+ * check in ms, or 0 if none is needed.
  * @capable: a local fence method is ready
  */
 static u64 actor_advance_all_fences_locked(struct vcs_fencing *fencing, bool capable)

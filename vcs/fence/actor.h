@@ -6,7 +6,7 @@
 #include "priv.h"
 
 void vcs_fence_actor_init(struct vcs_fencing *fencing);
-/* Return the local fence operation for an incarnation, or NULL. */
+/* Return this node's fence operation against the given incarnation of @nodeid, or NULL. */
 struct vcs_fence_op *vcs_fence_op_find(struct vcs_fencing *fencing,
 				       u32 nodeid, u64 incarnation);
 /* True if a local fence operation against @nodeid is running, even if its attempt has timed out. */

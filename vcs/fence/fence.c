@@ -41,13 +41,13 @@ static const struct vcs_subsys fence_subsys = {
 	.destroy = fence_subsys_destroy,
 };
 
-static enum vcs_fence_state fence_entry_public_state(const struct vcs_fence_entry *entry)
+static enum vcs_fence_state fence_entry_uapi_state(const struct vcs_fence_entry *entry)
 {
 	return vcs_fence_entry_is_storage_only(entry) ? VCS_FENCE_STORAGE_FENCED : entry->state;
 }
 
-static void fence_entry_notify_locked(struct vcs_cluster *cluster,
-				      struct vcs_fence_entry *entry)
+static void fence_entry_report_change_locked(struct vcs_cluster *cluster,
+					     struct vcs_fence_entry *entry)
 {
 	bool known = entry->local.since_ms;
 
@@ -81,7 +81,7 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 	    entry->incarnation == cluster->incarnation)
 		cluster->self_evict_reason = "this node was fenced";
 	vcs_event_post_fence(cluster, entry->nodeid, entry->incarnation,
-			     fence_entry_public_state(entry), entry->actor,
+			     fence_entry_uapi_state(entry), entry->actor,
 			     entry->state == VCS_FENCE_FENCED ? entry->method :
 								entry->reason);
 }
@@ -92,7 +92,7 @@ static void fence_notify_changes_locked(struct vcs_cluster *cluster)
 	struct vcs_fence_entry *entry;
 
 	while ((entry = vcs_fence_list_pop_changed_entry(list)))
-		fence_entry_notify_locked(cluster, entry);
+		fence_entry_report_change_locked(cluster, entry);
 	vcs_fence_list_trim_history(list);
 	vcs_schedule_sysfs_sync(cluster);
 	vcs_subsys_notify_change_locked(cluster);
@@ -316,7 +316,7 @@ static int fence_dispatch_msg_locked(struct vcs_cluster *cluster, u32 from,
 	return 0;
 }
 
-static int send_sync_capable_msg_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
+static int sync_send_can_fence_msg_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_msg msg = {
@@ -366,7 +366,7 @@ static int fence_send_state_locked(struct vcs_cluster *cluster, u64 generation, 
 
 	for (; *cursor < capable + list->nr; (*cursor)++) {
 		if (*cursor < capable)
-			err = send_sync_capable_msg_locked(cluster, generation, *cursor);
+			err = sync_send_can_fence_msg_locked(cluster, generation, *cursor);
 		else
 			err = sync_send_fence_entry_locked(cluster, generation,
 							   list->entries + *cursor - capable);
@@ -482,7 +482,7 @@ void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_
 	fence_notify_changes_locked(cluster);
 }
 
-static bool own_fence_op_blocks_join_locked(struct vcs_fencing *fencing, u32 nodeid)
+static bool local_fence_blocks_join_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
 	return vcs_fence_op_is_running(fencing, nodeid) ||
 	       vcs_prequorum_is_running(fencing, nodeid) ||
@@ -503,7 +503,7 @@ bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 		return true;
 	return fencing->list.overflow ||
 	       vcs_fence_list_find_last_pending(&fencing->list, nodeid) ||
-	       own_fence_op_blocks_join_locked(fencing, nodeid);
+	       local_fence_blocks_join_locked(fencing, nodeid);
 }
 
 /* True if the provider has reported that the current view is not quorate. */
@@ -523,7 +523,7 @@ bool vcs_node_is_being_fenced_locked(struct vcs_cluster *cluster, u32 nodeid)
 	struct vcs_fencing *fencing = cluster->fences;
 
 	lockdep_assert_held(&cluster->lock);
-	if (own_fence_op_blocks_join_locked(fencing, nodeid))
+	if (local_fence_blocks_join_locked(fencing, nodeid))
 		return true;
 	if (!vcs_current_view_locked(cluster) || quorum_is_lost_locked(cluster))
 		return false;
@@ -544,10 +544,10 @@ int vcs_fence_get_info_locked(struct vcs_cluster *cluster, u32 index,
 		return -ENOENT;
 	info->nodeid = entry->nodeid;
 	info->incarnation = entry->incarnation;
-	info->state = fence_entry_public_state(entry);
+	info->state = fence_entry_uapi_state(entry);
 	info->actor = entry->actor;
 	info->attempts = entry->local.attempts;
-	/* For a pending fence, report the total time since the fence became pending. */
+	/* For a pending fence, report the time since it became pending, across all attempts. */
 	info->since_ms = vcs_fence_now_ms() -
 			 (entry->state == VCS_FENCE_FENCED ?
 			  entry->local.since_ms : entry->local.pending_since_ms);

@@ -51,7 +51,7 @@ bool vcs_node_is_being_fenced_locked(struct vcs_cluster *cluster, u32 nodeid);
 struct vcs_fence_info {
 	u64 incarnation;
 	u64 request;		/* request ID if a local fence method is running, else 0 */
-	/* time since the fence completed; for an incomplete fence, since it became pending */
+	/* time since the fence completed or, if it is still pending, since it became pending */
 	u64 since_ms;
 	u32 left_ms;		/* time until the running local method times out, or 0 */
 	u32 nodeid;
@@ -66,7 +66,10 @@ struct vcs_fence_info {
 /* Describe the fence list entry at @index. Returns -ENOENT past the end of the list. */
 int vcs_fence_get_info_locked(struct vcs_cluster *cluster, u32 index,
 			      struct vcs_fence_info *info);
-/* Like vcs_fence_get_info_locked(), but indices past the list select pending pre-quorum fences. */
+/*
+ * Like vcs_fence_get_info_locked(), but also enumerates the pending pre-quorum fences, after the
+ * entries of the fence list.
+ */
 int vcs_fence_get_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
 					     struct vcs_fence_info *info);
 

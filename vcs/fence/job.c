@@ -371,7 +371,9 @@ void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms
 	unsigned long deadline = jiffies + msecs_to_jiffies(timeout_ms);
 	unsigned long flags;
 
-	/* The job's work need not be requeued: it runs at the old deadline and requeues itself. */
+	/*
+	 * No need to requeue the work: it runs at the old deadline, and then waits for the new one.
+	 */
 	spin_lock_irqsave(&job->lock, flags);
 	if (time_after(deadline, job->deadline))
 		job->deadline = deadline;
@@ -407,7 +409,7 @@ void vcs_fence_done(struct vcs_fence_request *request,
 		if (result > VCS_FENCE_UNKNOWN && result <= VCS_FENCE_STORAGE)
 			job->reply = result;
 		strscpy(job->reply_text, text ?: "", sizeof(job->reply_text));
-		/* Queue under job->lock, so that vcs_fence_job_stop() cannot miss the work. */
+		/* Queue the work under job->lock, so that vcs_fence_job_stop() cannot miss it. */
 		mod_delayed_work(vcs_fence_wq, &job->work, 0);
 	}
 	spin_unlock_irqrestore(&job->lock, flags);

@@ -11,6 +11,7 @@
 struct vcs_fence_job;
 
 /*
+ * Callbacks from a fence job to its owner.
  * @wanted_locked: return false to end the job and cancel the running method
  * @may_begin_locked: return false to end the job instead of starting another method
  * @done_locked: the job has ended; @job->result is set and @job->busy is false
@@ -36,7 +37,7 @@ struct vcs_fence_job {
 	u32 nodeid;
 	u64 incarnation;
 	u64 since_ms;
-	u64 not_before_ms;	/* end of the fence delay */
+	u64 not_before_ms;	/* time at which the fence delay ends */
 	bool need_power_off;	/* the target must be powered off, not just storage-fenced */
 	bool fence_race;	/* the target may be fencing this node at the same time */
 	u32 attempts;
@@ -57,7 +58,8 @@ struct vcs_fence_job {
 	unsigned long deadline;	/* in jiffies */
 	enum vcs_fence_result reply;
 	char reply_text[VCS_TEXT_MAX + 1];
-	struct vcs_fence_request request;	/* owned by the method while @accepts_reply */
+	/* owned by the method while @accepts_reply is true */
+	struct vcs_fence_request request;
 };
 
 extern struct workqueue_struct *vcs_fence_wq;	/* unbound, WQ_MEM_RECLAIM */

@@ -54,9 +54,9 @@ bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 n
 }
 
 /*
- * If @incarnation has no fence list entry, either that incarnation never needed a fence or its
- * entry has been dropped. Without the entry, there is no way to tell which of the node's other
- * incarnations are earlier, so in that case require all of the node's fences to be complete.
+ * True if @incarnation and all earlier incarnations of @nodeid are fenced. If @incarnation has no
+ * entry (it needed no fence, or the entry was dropped), there is no way to tell which incarnations
+ * are earlier, so all of the node's fences must be complete.
  */
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok)
@@ -112,8 +112,8 @@ vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 	return m && m->nodeid != entry->actor ? m : NULL;
 }
 
-static void entry_assign_next_attempt(const struct vcs_fence_list *list,
-				      struct vcs_fence_entry *entry)
+static void entry_prepare_next_attempt(const struct vcs_fence_list *list,
+				       struct vcs_fence_entry *entry)
 {
 	const struct vcs_member *m = next_member_able_to_fence(list, entry, entry->last_actor);
 
@@ -129,7 +129,7 @@ static void entry_move_to_next_actor(const struct vcs_fence_list *list,
 				     struct vcs_fence_entry *entry)
 {
 	entry->last_actor = entry->actor;
-	entry_assign_next_attempt(list, entry);
+	entry_prepare_next_attempt(list, entry);
 }
 
 /* Reindex list->capable, the bitmap of members that can fence, for the new view. */
@@ -169,7 +169,7 @@ static void entry_remove(struct vcs_fence_list *list, struct vcs_fence_entry *en
 }
 
 /* Return the oldest entry whose target is powered off (not just storage-fenced), or NULL. */
-static struct vcs_fence_entry *oldest_complete_entry(struct vcs_fence_list *list)
+static struct vcs_fence_entry *oldest_powered_off_entry(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;
 
@@ -185,7 +185,7 @@ static struct vcs_fence_entry *entry_insert(struct vcs_fence_list *list, u64 ord
 	struct vcs_fence_entry *entry;
 
 	if (list->nr == list->capacity) {
-		entry = oldest_complete_entry(list);
+		entry = oldest_powered_off_entry(list);
 		if (!entry) {
 			list->overflow = true;
 			return NULL;
@@ -218,7 +218,7 @@ struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 	entry->nodeid = nodeid;
 	entry->incarnation = incarnation;
 	strscpy(entry->reason, reason, sizeof(entry->reason));
-	entry_assign_next_attempt(list, entry);
+	entry_prepare_next_attempt(list, entry);
 	return entry;
 }
 
@@ -234,7 +234,7 @@ void vcs_fence_list_set_can_fence(struct vcs_fence_list *list, u32 nodeid, bool 
 		if (entry_is_fenced(entry))
 			continue;
 		if (capable && !entry->actor)
-			entry_assign_next_attempt(list, entry);
+			entry_prepare_next_attempt(list, entry);
 		else if (!capable && entry->actor == nodeid)
 			entry_move_to_next_actor(list, entry);
 	}
@@ -330,7 +330,7 @@ bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 
 void vcs_fence_list_require_power_off(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
 {
-	entry_assign_next_attempt(list, entry);
+	entry_prepare_next_attempt(list, entry);
 }
 
 void vcs_fence_list_mark_node_fenced(struct vcs_fence_list *list, u32 nodeid,
@@ -372,7 +372,7 @@ void vcs_fence_list_trim_history(struct vcs_fence_list *list)
 	for_each_entry(entry, list)
 		nr_complete += vcs_fence_entry_is_complete(entry, false);
 	for (; nr_complete > VCS_FENCE_HISTORY; nr_complete--)
-		entry_remove(list, oldest_complete_entry(list));
+		entry_remove(list, oldest_powered_off_entry(list));
 }
 
 struct vcs_fence_entry *

@@ -27,7 +27,7 @@ struct vcs_fence_local {
 	u64 pending_since_ms;	/* when the fence became pending */
 	u64 warned_ms;		/* time of the last warning that no member can fence */
 	u64 lease_end_ms;	/* when the target's lease expires; 0 if unknown */
-	u64 timeout_generation;	/* generation in which this node sent FENCE_TIMEOUT */
+	u64 timeout_generation;	/* view generation in which FENCE_TIMEOUT was sent */
 	u32 timeout_attempt;	/* attempt for which FENCE_TIMEOUT was sent */
 	u32 attempts;		/* number of fence method calls made by this node */
 };
@@ -42,17 +42,18 @@ struct vcs_fence_entry {
 	u32 attempt;		/* sequence number of the current attempt */
 	u32 failures;		/* number of attempts that failed or timed out */
 	u32 time_ms;		/* maximum duration of the attempt, set by the fence actor */
-	enum vcs_fence_state state;	/* CLAIMED once the current attempt has begun */
+	enum vcs_fence_state state;	/* VCS_FENCE_CLAIMED while an attempt is running */
 	bool storage_fenced;	/* the target has lost storage access but may be running */
-	bool changed;		/* modified since the last notification about this entry */
+	bool changed;		/* the entry has a change that has not been reported yet */
 	char reason[VCS_REASON_MAX + 1];
 	char method[VCS_NAME_MAX + 1];	/* method that completed the fence */
 	struct vcs_fence_local local;
 };
 
 struct vcs_fence_list {
-	const struct vcs_view *view;	/* the current view; not reference-counted here */
-	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX);	/* members that can fence, by view index */
+	const struct vcs_view *view;	/* the current view; no reference is held */
+	/* members that can fence, indexed like view->members */
+	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX);
 	u32 nr;
 	u32 capacity;
 	bool overflow;

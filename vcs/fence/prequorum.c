@@ -32,7 +32,7 @@
 
 /* A pre-quorum fence expires unless the provider repeats its request within this time. */
 #define PREQUORUM_EXPIRY_MS	30000ULL
-/* The method name that is recorded for a manual confirmation. */
+/* The fence method name that is shown for a fence that an administrator has confirmed. */
 #define CONFIRMED	"confirmed"
 
 static u64 ms_until_prequorum_expiry(u64 since_ms)
@@ -349,8 +349,8 @@ static struct vcs_prequorum *prequorum_find_or_recycle_slot(struct vcs_fencing *
 	return oldest;
 }
 
-/* If the target is already known to be fenced, return the method name; otherwise NULL. */
-static const char *prequorum_already_fenced_by(const struct vcs_prequorum *pq)
+/* If the target needs no new fence, return the method name to report; otherwise return NULL. */
+static const char *prequorum_earlier_fence_method(const struct vcs_prequorum *pq)
 {
 	if (ms_until_prequorum_expiry(pq->confirmed_ms))
 		return CONFIRMED;
@@ -377,7 +377,7 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 		return pq->cookie == cookie ? -EALREADY : -EAGAIN;
 	if (!prequorum_is_pending(pq))
 		pq->pending_since_ms = vcs_fence_now_ms();
-	pq->fenced_by = prequorum_already_fenced_by(pq);
+	pq->fenced_by = prequorum_earlier_fence_method(pq);
 	pq->confirmed_ms = 0;
 	pq->reply_pending = true;
 	pq->cookie = cookie;

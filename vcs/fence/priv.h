@@ -35,7 +35,7 @@ struct vcs_fence_op {
 	u64 incarnation;
 	u64 sent_generation;	/* generation in which BEGIN or RESULT was last sent, or 0 */
 	char method[VCS_NAME_MAX + 1];
-	char text[VCS_REASON_MAX + 1];	/* the method's result message */
+	char text[VCS_REASON_MAX + 1];	/* the fence method's description of the result */
 };
 
 /* A fence that the provider needs before it can install a view; see prequorum.c. */
@@ -43,9 +43,9 @@ struct vcs_prequorum {
 	struct vcs_fence_job job;
 	u32 nodeid;		/* 0 if this slot is free */
 	u64 incarnation;	/* 0 means all incarnations that predate the request */
-	u64 generation;		/* the request is valid only in this generation */
+	u64 generation;		/* the request is valid only in the view with this generation */
 	u64 cookie;
-	bool reply_pending;	/* the provider's fenced() has yet to be called */
+	bool reply_pending;	/* the result has not been passed to the provider yet */
 	bool cancel_if_alive;	/* cancel the fence if the target becomes reachable again */
 	const char *fenced_by;	/* method that already fenced the target, or NULL */
 	enum vcs_fence_result reply;
@@ -55,7 +55,8 @@ struct vcs_prequorum {
 	u64 requested_ms;	/* time of the latest request */
 	u64 pending_since_ms;	/* time of the first request in a series of retries */
 	u64 cancelled_ms;	/* when a fence was last cancelled due to @cancel_if_alive, or 0 */
-	u64 confirmed_ms;	/* time of a manual confirmation kept for the next request, or 0 */
+	/* when an administrator confirmed the fence, or 0; kept for the next request */
+	u64 confirmed_ms;
 };
 
 /* A local fence request, confirmation or result that has not taken effect yet; see request.c. */
@@ -64,7 +65,7 @@ struct vcs_queued_request {
 	enum vcs_msg_type type;		/* FENCE_REQUEST, FENCE_CONFIRM or FENCE_RESULT */
 	u32 nodeid;
 	u64 incarnation;
-	u64 sent_generation;	/* generation in which the message was sent, or 0 */
+	u64 sent_generation;	/* view generation in which the message was sent, or 0 */
 	char reason[VCS_REASON_MAX + 1];
 };
 
@@ -79,7 +80,8 @@ struct vcs_fencing {
 	struct delayed_work expiry;	/* expires pre-quorum fences that are not retried */
 	u64 capable_generation;	/* generation in which FENCE_CAPABLE was last sent */
 	bool capable_sent;	/* the value that this node last advertised in FENCE_CAPABLE */
-	u64 may_act_since_ms;	/* when actor_may_fence_locked() became true; 0 while false */
+	/* since when this node has been allowed to fence (is a quorate member), or 0 */
+	u64 may_act_since_ms;
 	bool stopped;
 };
 

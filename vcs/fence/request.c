@@ -14,8 +14,9 @@
 #include "prequorum.h"
 #include "request.h"
 
-static struct vcs_queued_request *request_find(struct vcs_fencing *fencing, enum vcs_msg_type type,
-					       u32 nodeid, u64 incarnation)
+static struct vcs_queued_request *fence_request_find(struct vcs_fencing *fencing,
+						     enum vcs_msg_type type,
+						     u32 nodeid, u64 incarnation)
 {
 	struct vcs_queued_request *req;
 
@@ -26,12 +27,12 @@ static struct vcs_queued_request *request_find(struct vcs_fencing *fencing, enum
 	return NULL;
 }
 
-static int request_enqueue(struct vcs_fencing *fencing, enum vcs_msg_type type, u32 nodeid,
-			   u64 incarnation, const char *reason)
+static int fence_request_enqueue(struct vcs_fencing *fencing, enum vcs_msg_type type, u32 nodeid,
+				 u64 incarnation, const char *reason)
 {
 	struct vcs_queued_request *req;
 
-	if (request_find(fencing, type, nodeid, incarnation))
+	if (fence_request_find(fencing, type, nodeid, incarnation))
 		return 0;
 	for (req = fencing->requests; req < fencing->requests + VCS_FENCE_REQUESTS_MAX; req++)
 		if (!req->used)
@@ -92,7 +93,7 @@ static bool request_is_done_or_obsolete(struct vcs_fencing *fencing,
  * reports an expired lease, so the result and method fields of the message are constants. The other
  * message types ignore those two fields.
  */
-static void request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_request *req)
+static void fence_request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_request *req)
 {
 	struct vcs_msg msg = {
 		.type = req->type,
@@ -140,7 +141,7 @@ void vcs_fence_send_requests_locked(struct vcs_fencing *fencing)
 			log_redundant_manual_confirm_locked(fencing, req);
 			req->used = false;
 		} else {
-			request_send_locked(fencing, req);
+			fence_request_send_locked(fencing, req);
 		}
 	}
 }
@@ -150,7 +151,7 @@ static bool fence_request_is_queued_locked(struct vcs_fencing *fencing, u32 node
 {
 	struct vcs_queued_request *req;
 
-	req = request_find(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation);
+	req = fence_request_find(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation);
 	return req && !request_is_done_or_obsolete(fencing, req);
 }
 
@@ -185,8 +186,8 @@ int vcs_request_fence_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarn
 		return 0;
 	if (!entry && !incarnation_is_member(cluster, nodeid, incarnation))
 		return -ENOENT;
-	return request_enqueue(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation,
-			       reason ?: "no reason given");
+	return fence_request_enqueue(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation,
+				     reason ?: "no reason given");
 }
 
 int vcs_request_member_fence_locked(struct vcs_cluster *cluster, u32 nodeid,
@@ -205,7 +206,7 @@ int vcs_request_member_fence_locked(struct vcs_cluster *cluster, u32 nodeid,
 	return vcs_request_fence_locked(cluster, nodeid, m->incarnation, reason);
 }
 
-/* Count the votes of all members except @nodeid and those with a pending or requested fence. */
+/* True if quorum would remain without @nodeid and the members that are about to be fenced. */
 bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_current_view_locked(cluster);
@@ -234,8 +235,8 @@ u64 vcs_fence_check_lease_expiry_locked(struct vcs_fencing *fencing,
 		return 0;
 	if (now < entry->local.lease_end_ms)
 		return entry->local.lease_end_ms - now;
-	request_enqueue(fencing, VCS_MSG_FENCE_RESULT, entry->nodeid, entry->incarnation,
-			"lease expired");
+	fence_request_enqueue(fencing, VCS_MSG_FENCE_RESULT, entry->nodeid, entry->incarnation,
+			      "lease expired");
 	return 0;
 }
 
@@ -243,8 +244,8 @@ static int queue_manual_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 				       u64 incarnation)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
-	bool duplicate = request_find(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation);
-	int err = request_enqueue(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation, "");
+	bool duplicate = fence_request_find(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation);
+	int err = fence_request_enqueue(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation, "");
 
 	if (!err && !duplicate)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, nodeid, incarnation,

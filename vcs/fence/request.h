@@ -5,7 +5,10 @@
 
 #include "priv.h"
 
-/* Send the queued requests that have not taken effect. Call only after the state transfer. */
+/*
+ * Send the queued fence requests that have not taken effect in the fence list yet. Call only once
+ * the state transfer to new members is complete.
+ */
 void vcs_fence_send_requests_locked(struct vcs_fencing *fencing);
 /*
  * If the lease of @entry's target has expired, tell all members that the target is powered off.

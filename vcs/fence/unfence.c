@@ -96,8 +96,8 @@ static bool disk_list_is_outdated(struct vcs_cluster *cluster)
 	return outdated;
 }
 
-/* Put the latest disk list from user space into effect. Returns false if there is no new list. */
-static bool disk_list_apply_pending(struct vcs_cluster *cluster)
+/* Switch to the latest disk list from user space. Returns false if there is no new list. */
+static bool apply_pending_disk_list(struct vcs_cluster *cluster)
 {
 	struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
 	bool changed;
@@ -158,7 +158,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 
 void vcs_unfence_start(struct vcs_cluster *cluster)
 {
-	bool disks_changed = disk_list_apply_pending(cluster);
+	bool disks_changed = apply_pending_disk_list(cluster);
 	struct vcs_unfence_method *um;
 	u32 i;
 

@@ -22,7 +22,7 @@ struct vcs_unfencing {
 	/* current disk list, set by actor_work(); if NULL, options.disks applies */
 	char *disks;
 	char *next_disks;	/* new disk list that is not in effect yet, or NULL */
-	u64 disks_version;	/* the config_version to which the newest list belongs */
+	u64 disks_version;	/* nodelist config_version of the newest disk list */
 	bool agent_unfenced;
 	bool disk_unresponsive;
 	u64 lease_renewed_ms;	/* CLOCK_BOOTTIME of the last lease renewal, or 0 */

@@ -35,7 +35,7 @@
 #define CANCELLED_MAX	16
 
 struct upcall {
-	struct list_head node;		/* entry in upcalls, sorted by request ID */
+	struct list_head node;		/* entry in the list "upcalls", sorted by request ID */
 	struct vcs_fence_request *request;
 	struct net *net;		/* only compared, never dereferenced */
 	unsigned long deadline;
@@ -130,7 +130,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	spin_unlock_bh(&upcalls_lock);
 	/* request->cluster stays valid until the request completes or is cancelled. */
 	vcs_notify_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
-	/* Check again, because the last daemon may have exited before the request was queued. */
+	/* Check for a daemon again: the last one may have exited before the request was queued. */
 	if (!vcs_has_fence_daemon(net))
 		upcall_fail_if_unaccepted(net, vcs_cluster_name(request->cluster), id);
 	return 0;
@@ -186,7 +186,7 @@ struct vcs_fence_method vcs_fence_upcall = {
 	.handles_delay = true,
 };
 
-static u64 new_cookie(void)
+static u64 upcall_new_cookie(void)
 {
 	u64 cookie;
 
@@ -222,14 +222,17 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 		goto unlock;
 	}
 	request = upcall->request;
-	/* Add the fence delay, because the daemon waits that long before running its agents. */
+	/*
+	 * Add the fence delay to the timeout, because the daemon waits that long before running its
+	 * agents.
+	 */
 	timeout_ms += request->delay_ms;
 	if (timeout_ms > upcall_ms_left(upcall)) {
 		upcall->deadline = jiffies + msecs_to_jiffies(timeout_ms);
 		vcs_fence_extend_deadline(request, timeout_ms);
 	}
 	upcall->owner = owner;
-	upcall->cookie = new_cookie();
+	upcall->cookie = upcall_new_cookie();
 	ticket->id = id;
 	ticket->cookie = upcall->cookie;
 	ticket->incarnation = request->incarnation;

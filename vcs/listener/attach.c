@@ -237,7 +237,10 @@ int vcs_register_listener(struct vcs_listener *listener)
 	/* If this node is not a member yet, the recovery work attaches the listener later. */
 	cluster = vcs_cluster_get(net, st->cluster_name);
 	if (cluster) {
-		/* No I/O in reclaim: that I/O may wait for a recovery that needs cluster.lock. */
+		/*
+		 * Forbid I/O during memory reclaim, because the I/O may wait for a recovery that
+		 * needs cluster.lock.
+		 */
 		noio = memalloc_noio_save();
 		attach_waiting_listeners(cluster);
 		memalloc_noio_restore(noio);

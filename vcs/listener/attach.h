@@ -7,7 +7,10 @@
 
 /* True if any listener is waiting for this node to join a cluster. Takes no lock. */
 bool vcs_have_unattached_listeners(void);
-/* Return the *@nr waiting listeners in @net, to be freed with kfree(), or NULL if out of memory. */
+/*
+ * Return an array that describes the listeners in @net that are waiting for their cluster, and set
+ * *@nr to its length. Free the array with kfree(). Returns NULL if out of memory.
+ */
 struct vcs_listener_info *vcs_listeners_list_unattached(const struct net *net, u32 *nr);
 /*
  * If this node is a member of @cluster, attach the listeners that are waiting for that cluster.

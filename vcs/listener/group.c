@@ -294,7 +294,8 @@ int vcs_groups_set_recovery_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
 	if (!slot || slot->state != VCS_SLOT_MEMBER)
 		return -ENOENT;
 	/*
-	 * Accept DONE only after STOPPED, and only once all members have stopped (safety.rst, S1).
+	 * A member may report DONE only after STOPPED, and only once all members have stopped
+	 * (safety.rst, S1).
 	 */
 	if (step > VCS_STEP_DONE || (u32)step != slot->step + 1U ||
 	    (step == VCS_STEP_DONE && vcs_group_find_lagging_member(group, VCS_STEP_STOPPED)))
@@ -319,7 +320,7 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
-		/* A new group has no record of past members, so assume that @nodeid was one. */
+		/* A new group has no record of past members, so assume @nodeid was a member. */
 		if (!group->finished_seq)
 			return true;
 		vcs_group_for_each(slot, group)
@@ -360,8 +361,8 @@ static enum vcs_slot_state slot_departure_state(const struct vcs_slot *slot,
 	return VCS_SLOT_FAILED;
 }
 
-static bool slot_is_in_view(const struct vcs_member *members, u32 nr_members,
-			    const struct vcs_slot *slot)
+static bool slot_node_is_in_view(const struct vcs_member *members, u32 nr_members,
+				 const struct vcs_slot *slot)
 {
 	u32 i;
 
@@ -384,7 +385,7 @@ void vcs_groups_apply_view(struct vcs_groups *groups, u64 generation,
 		restart = false;
 		vcs_group_for_each(slot, group)
 			if (slot_is_member_or_joining(slot) &&
-			    !slot_is_in_view(members, nr_members, slot))
+			    !slot_node_is_in_view(members, nr_members, slot))
 				restart |= slot_vacate(slot, slot_departure_state(slot, departed,
 										  nr_departed));
 		group_advance_recovery(groups, group, restart);
@@ -410,7 +411,7 @@ bool vcs_group_may_send_msg(const struct vcs_group *group, u64 seq)
 	return !vcs_group_find_slow_reader(group);
 }
 
-int vcs_group_count_message(struct vcs_group *group, u64 seq)
+int vcs_group_count_delivered_msg(struct vcs_group *group, u64 seq)
 {
 	if (seq && (vcs_group_is_running(group) || seq != group->recovery_seq))
 		return -ESTALE;

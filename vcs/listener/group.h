@@ -20,7 +20,10 @@
 /* The simulator defines smaller values for the following two limits. */
 #ifndef VCS_GROUPS_MAX
 #define VCS_GROUPS_MAX		128
-/* Twice the member limit, because departed members keep their slots until a recovery finishes. */
+/*
+ * Slots per group: twice the member limit, because departed members keep their slots until a
+ * recovery finishes.
+ */
 #define VCS_GROUP_SLOTS		(2 * VCS_GROUP_MEMBERS_MAX)
 #endif
 /* Flow control: no member may send while any member has this many unread group messages. */
@@ -28,9 +31,9 @@
 
 enum vcs_slot_state {
 	VCS_SLOT_FREE,
-	VCS_SLOT_JOINING,	/* to be admitted when the current recovery has finished */
+	VCS_SLOT_JOINING,	/* becomes a member once the current recovery has finished */
 	VCS_SLOT_MEMBER,
-	/* Members that have departed since the last finished recovery: */
+	/* States of members that have departed since the last finished recovery: */
 	VCS_SLOT_LEFT,
 	VCS_SLOT_WITHDRAWN,	/* has stopped its I/O, but its state needs recovery */
 	VCS_SLOT_FAILED,	/* may still be doing I/O until it is fenced */
@@ -82,7 +85,7 @@ struct vcs_groups {
 	struct vcs_group groups[VCS_GROUPS_MAX];
 };
 
-/* Recoveries that begin in the view with @generation are numbered upwards from this value. */
+/* Return the base for the sequence numbers of recoveries that begin in view @generation. */
 static inline u64 vcs_view_recovery_seq_base(u64 generation)
 {
 	return generation << 32;
@@ -106,7 +109,7 @@ static inline bool vcs_group_is_running(const struct vcs_group *group)
 struct vcs_group *vcs_groups_find(struct vcs_groups *groups, const char *name);
 /* Return the slot of a member or a joining listener, or NULL. */
 struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid, u64 incarnation);
-/* Return the slot of a member listener and store its group in *@group, or return NULL. */
+/* Find the listener among the members of all groups. Return its slot and set *@group, or NULL. */
 struct vcs_slot *vcs_groups_find_member(struct vcs_groups *groups, u32 nodeid,
 					u64 incarnation, u32 listener,
 					struct vcs_group **group);
@@ -116,7 +119,10 @@ bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid, u64 inc
 const struct vcs_slot *vcs_group_find_lagging_member(const struct vcs_group *group,
 						     enum vcs_slot_step step);
 
-/* State transitions. A function that returns an error leaves the state unchanged. */
+/*
+ * The following functions change the group state. A function that returns an error leaves the state
+ * unchanged.
+ */
 
 /*
  * Add a joining listener, creating the group if necessary. Returns -EALREADY if the listener has
@@ -161,8 +167,8 @@ void vcs_groups_apply_view(struct vcs_groups *groups, u64 generation,
 /* Return a member that has VCS_GROUP_UNREAD_MAX or more unread messages, or NULL. */
 const struct vcs_slot *vcs_group_find_slow_reader(const struct vcs_group *group);
 bool vcs_group_may_send_msg(const struct vcs_group *group, u64 seq);
-/* Count a delivered group message. Returns -ESTALE if it belongs to a past recovery @seq. */
-int vcs_group_count_message(struct vcs_group *group, u64 seq);
+/* Count a delivered group message. Returns -ESTALE if its recovery, @seq, has ended. */
+int vcs_group_count_delivered_msg(struct vcs_group *group, u64 seq);
 /* Record that the member in @slot has read a total of @read group messages. */
 void vcs_group_set_nr_msgs_read(const struct vcs_group *group, struct vcs_slot *slot, u64 read);
 
@@ -185,7 +191,7 @@ enum vcs_wait_cond vcs_group_get_wait_reason(const struct vcs_groups *groups,
 enum vcs_next_cb {
 	VCS_NEXT_NONE,
 	VCS_NEXT_STOP,
-	VCS_NEXT_START,		/* call start() once no wait condition applies */
+	VCS_NEXT_START,		/* call start() as soon as nothing blocks it */
 	VCS_NEXT_FINISH,
 };
 

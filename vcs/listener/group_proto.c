@@ -69,9 +69,9 @@ bool vcs_groups_have_pending_withdrawal_locked(struct vcs_cluster *cluster)
 	return false;
 }
 
-void vcs_find_departed_with_state_locked(struct vcs_cluster *cluster,
-					 const struct vcs_view_update *update,
-					 unsigned long *stateful)
+void vcs_find_stateful_departed_nodes_locked(struct vcs_cluster *cluster,
+					     const struct vcs_view_update *update,
+					     unsigned long *stateful)
 {
 	const struct vcs_departed *d;
 	u32 i;
@@ -251,11 +251,11 @@ static void receive_progress_reports_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * A local listener's GROUP_RESYNC has been delivered, so drop the earlier group messages. The
+ * Called when a local listener's GROUP_RESYNC is delivered. Drops the earlier group messages. The
  * listener's new client does not need those messages, because the client gets the current state
  * from the other members in the following recovery.
  */
-static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
+static void listener_complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
 	struct vcs_listener_state *st = vcs_listener_find_locked(cluster, listener);
 
@@ -266,8 +266,8 @@ static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 }
 
 /* If the delivered batch came from this node, allow the next batch of that type to be sent. */
-static void allow_next_batch_if_own_locked(const struct vcs_cluster *cluster, u32 nodeid,
-					   u64 *generation)
+static void clear_own_batch_in_flight_locked(const struct vcs_cluster *cluster, u32 nodeid,
+					     u64 *generation)
 {
 	if (nodeid == cluster->local_nodeid)
 		*generation = 0;
@@ -287,25 +287,25 @@ static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 	case VCS_MSG_GROUP_JOIN:
 		vcs_hostname_record(&cluster->listeners->hostnames, nodeid, msg->hostname);
 		receive_joins_locked(cluster, from, &msg->bytes);
-		allow_next_batch_if_own_locked(cluster, nodeid,
-					       &cluster->listeners->joins_generation);
+		clear_own_batch_in_flight_locked(cluster, nodeid,
+						 &cluster->listeners->joins_generation);
 		break;
 	case VCS_MSG_GROUP_LEAVE:
 		receive_leaves_locked(cluster, from, &msg->bytes);
-		allow_next_batch_if_own_locked(cluster, nodeid,
-					       &cluster->listeners->leaves_generation);
+		clear_own_batch_in_flight_locked(cluster, nodeid,
+						 &cluster->listeners->leaves_generation);
 		break;
 	case VCS_MSG_GROUP_STEPS:
 		vcs_hostname_record(&cluster->listeners->hostnames, nodeid, msg->hostname);
 		receive_progress_reports_locked(cluster, from, &msg->bytes);
-		allow_next_batch_if_own_locked(cluster, nodeid,
-					       &cluster->listeners->steps_generation);
+		clear_own_batch_in_flight_locked(cluster, nodeid,
+						 &cluster->listeners->steps_generation);
 		break;
 	case VCS_MSG_GROUP_RESYNC:
 		if (member)
 			vcs_group_resync_member(cluster->groups, group, member);
 		if (nodeid == cluster->local_nodeid)
-			complete_resync_locked(cluster, msg->listener);
+			listener_complete_resync_locked(cluster, msg->listener);
 		break;
 	case VCS_MSG_GROUP_MESSAGE:
 		if (member)
@@ -487,7 +487,10 @@ struct group_batch {
 	u32 len;
 };
 
-/* The send helpers are noinline to keep struct vcs_msg out of the caller's large stack frame. */
+/*
+ * The send helpers are noinline, so that their struct vcs_msg does not add to the caller's stack
+ * frame, which is already large.
+ */
 static noinline int send_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
 	struct vcs_msg msg = {

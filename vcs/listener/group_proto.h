@@ -14,9 +14,9 @@ int vcs_groups_setup(struct vcs_cluster *cluster);
  * @stateful. These are the group members and the nodes that were absent when the cluster formed.
  * Call before vcs_groups_apply_view_locked().
  */
-void vcs_find_departed_with_state_locked(struct vcs_cluster *cluster,
-					 const struct vcs_view_update *update,
-					 unsigned long *stateful);
+void vcs_find_stateful_departed_nodes_locked(struct vcs_cluster *cluster,
+					     const struct vcs_view_update *update,
+					     unsigned long *stateful);
 /* Apply a new view. Call before vcs_sync_apply_view_locked(). */
 void vcs_groups_apply_view_locked(struct vcs_cluster *cluster,
 				  const struct vcs_view_update *update);

@@ -9,7 +9,7 @@ int vcs_listeners_setup(struct vcs_cluster *cluster);
 /* Cancel the timeout work at the end of teardown. Call without cluster.lock. */
 void vcs_listeners_shutdown(struct vcs_cluster *cluster);
 
-/* Cancel pending start() calls, after a change of view, quorum or provider state. */
+/* Cancel the queued start() callbacks. Call when the view, quorum or provider state changes. */
 void vcs_listeners_cancel_starts_locked(struct vcs_cluster *cluster);
 /* Queue ended() for each listener, because this node is out of the cluster. Idempotent. */
 void vcs_listeners_evict_locked(struct vcs_cluster *cluster);

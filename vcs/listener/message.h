@@ -7,7 +7,10 @@
 
 struct vcs_msg;
 
-/* Submit the messages in the outbox of @st, except those that vcs_group_may_send_msg() forbids. */
+/*
+ * Submit the messages in the outbox of @st, as far as flow control and the group's recovery state
+ * allow (see vcs_group_may_send_msg()).
+ */
 void vcs_messages_submit_locked(struct vcs_listener_state *st,
 				const struct vcs_group *group);
 /*
@@ -42,7 +45,7 @@ void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
  * subsequent finish() or stop() are held back.
  */
 void vcs_listener_hold_message(struct vcs_listener *listener);
-/* Free the held message, if there is one. */
+/* Free the message that vcs_listener_hold_message() has kept, if there is one. */
 void vcs_listener_release_message(struct vcs_listener *listener);
 
 #endif /* _VCS_LISTENER_MESSAGE_H */

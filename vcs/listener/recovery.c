@@ -377,7 +377,7 @@ static bool must_deliver_message_first_locked(const struct vcs_listener_state *s
 	return message && !(call == VCS_CALL_STOP && message->recovery_seq);
 }
 
-static bool cluster_change_is_pending_locked(const struct vcs_listener_state *st)
+static bool needs_cluster_changed_cb_locked(const struct vcs_listener_state *st)
 {
 	const struct vcs_view *view = vcs_current_view_locked(st->cluster);
 
@@ -393,13 +393,13 @@ static enum vcs_call listener_dequeue_callback_locked(struct vcs_listener_state 
 
 	if (st->unregistering)
 		return VCS_CALL_NONE;
-	if (cluster_change_is_pending_locked(st)) {
+	if (needs_cluster_changed_cb_locked(st)) {
 		st->notified_generation = vcs_current_view_locked(st->cluster)->generation;
 		st->notified_quorate = st->cluster->quorate;
 		return VCS_CALL_CLUSTER_CHANGED;
 	}
 	if (must_deliver_message_first_locked(st, call)) {
-		if (st->reading) /* the previous message awaits vcs_listener_release_message() */
+		if (st->reading) /* the listener has not released the previous message yet */
 			return VCS_CALL_NONE;
 		st->reading = vcs_inbox_peek_locked(st);
 		list_del(&st->reading->node);
@@ -546,7 +546,7 @@ static void listener_queue_start_locked(struct vcs_listener_state *st)
 	listener_queue_callback_locked(st, VCS_CALL_START);
 }
 
-/* Return the callback that the listener needs next, even if that callback is still blocked. */
+/* Return the listener's next callback, even if the conditions for calling it are not met yet. */
 static enum vcs_next_cb listener_next_cb_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
@@ -620,7 +620,7 @@ void vcs_listeners_advance_recovery_locked(struct vcs_cluster *cluster)
 	vcs_listeners_for_each(st, cluster) {
 		if (st->unregistering)
 			continue;
-		if (cluster_change_is_pending_locked(st))
+		if (needs_cluster_changed_cb_locked(st))
 			vcs_listener_queue_work_locked(st);
 		if (st->phase == VCS_PHASE_WITHDRAWN)
 			maybe_complete_withdrawal_locked(st);

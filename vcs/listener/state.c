@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Allocation, lookup, status reporting and ending of struct vcs_listener_state.
+ * Functions that allocate and look up a struct vcs_listener_state, report its status, and detach or
+ * reject the listener.
  *
  * The registration holds one reference to the object, and the listener's work item holds another
  * while queued. The consumer's struct vcs_listener is not accessed after unregistration.
@@ -147,8 +148,8 @@ static const char *listener_wait_reason(const struct vcs_listener_state *st)
 }
 
 /* If the outbox of @st is stalled, set the cause and the duration of the stall in @info. */
-static void fill_outbox_stall_locked(const struct vcs_listener_state *st,
-				     struct vcs_listener_info *info)
+static void fill_outbox_stall_info_locked(const struct vcs_listener_state *st,
+					  struct vcs_listener_info *info)
 {
 	const struct vcs_group_message *oldest;
 	const struct vcs_slot *reader;
@@ -183,7 +184,7 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 					st->consumer_wait_since : st->waiting_since);
 	strscpy(info->waiting_for, listener_wait_reason(st), sizeof(info->waiting_for));
 	if (!*info->waiting_for && st->phase == VCS_PHASE_RUNNING)
-		fill_outbox_stall_locked(st, info);
+		fill_outbox_stall_info_locked(st, info);
 }
 
 void vcs_listener_post_event_locked(struct vcs_listener_state *st)
@@ -219,7 +220,7 @@ void vcs_listener_queue_ended_cb_locked(struct vcs_listener_state *st, int error
 	vcs_listener_queue_work_locked(st);
 }
 
-static const char *rejection_reason(int error)
+static const char *listener_rejection_text(int error)
 {
 	switch (error) {
 	case -EEXIST:
@@ -242,7 +243,7 @@ static const char *rejection_reason(int error)
 void vcs_listener_reject_locked(struct vcs_listener_state *st, int error)
 {
 	vcs_log(st->cluster, VCS_LOG_LISTENER, 0, 0, "listener %s rejected: %s", st->name,
-		rejection_reason(error));
+		listener_rejection_text(error));
 	vcs_listener_detach_locked(st);
 	st->phase = VCS_PHASE_EVICTED;
 	vcs_listener_queue_ended_cb_locked(st, error);

@@ -28,7 +28,7 @@ struct vcs_group_message {
 	struct list_head node;
 	u64 recovery_seq;		/* recovery in which the message was sent, or 0 */
 	u64 order;			/* outbox: per-listener sequence number */
-	u64 sent_generation;		/* outbox: generation of the last submission, or 0 */
+	u64 sent_generation;		/* outbox: view generation when last submitted, or 0 */
 	u64 after_seq;			/* inbox: defer delivery until this recovery finishes */
 	u64 incarnation;		/* inbox: the sender's incarnation */
 	ktime_t queued;			/* outbox: when the message was queued */
@@ -74,13 +74,15 @@ struct vcs_listener_state {
 	bool unregistering;		/* no further callback may begin */
 	bool has_completed_start;	/* the consumer may hold shared resources */
 	bool ended;			/* ended() has been queued or called */
-	int error;			/* the argument of ended() */
+	int error;			/* error code to pass to ended() */
 	/* The generation and quorum state that the last cluster_changed() reported: */
 	u64 notified_generation;
 	bool notified_quorate;
-	bool needs_resync;		/* client replaced; GROUP_RESYNC not delivered yet */
+	/* the user-space client was replaced, and the GROUP_RESYNC message is not delivered yet */
+	bool needs_resync;
 	u64 recovery_seq;		/* recovery sequence number of the last start() */
-	u64 finished_seq;		/* @recovery_seq at the last finish(); 0 after stop() */
+	/* sequence number of the recovery that finish() last reported; reset to 0 by stop() */
+	u64 finished_seq;
 	u64 seen_seq;			/* the group's recovery_seq when last checked */
 	ktime_t seen_since;		/* when @seen_seq last changed */
 	struct vcs_change_buf *change;	/* passed to start(); NULL for an observer */
@@ -111,7 +113,10 @@ struct vcs_listeners {
 	struct list_head list;		/* sorted by name */
 	u32 nr_registered;		/* total number of registrations so far */
 	u32 nr_stateful;		/* number of listeners on @list, excluding observers */
-	/* Generation of the GROUP_JOIN, GROUP_LEAVE or GROUP_STEPS in flight, or 0 if none. */
+	/*
+	 * For each of GROUP_JOIN, GROUP_LEAVE and GROUP_STEPS: the view generation in which this
+	 * node sent a message that is still undelivered, or 0 if there is none.
+	 */
 	u64 joins_generation;
 	u64 leaves_generation;
 	u64 steps_generation;

@@ -32,7 +32,10 @@
  */
 #define WATCHDOG_TICKS	10
 
-/* The client's progress, which lags behind the listener's phase while a callback is pending. */
+/*
+ * The client's progress through a recovery. It lags behind the listener's phase while a callback is
+ * pending.
+ */
 enum client_state {
 	CLIENT_NEW,		/* took over from another client; has not received a stop yet */
 	CLIENT_STOPPING,	/* has received a stop callback */
@@ -64,13 +67,14 @@ struct vcs_user {
 	enum client_state client_state;
 	bool withdrawn;			/* no further recovery callbacks are queued */
 	bool ended;
-	int error;			/* from ended() */
+	int error;			/* error code that ended() reported */
 	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
-	bool quorate;			/* from cluster_changed() */
+	bool quorate;			/* quorum state from the last cluster_changed() */
 	unsigned long pending;		/* unacknowledged callbacks: BIT(enum vcs_listener_cb) */
 	enum vcs_listener_cb unacked;	/* callback fetched but not yet acknowledged */
 	u64 number;			/* sequence number of the last callback fetched */
-	const struct vcs_change *change;	/* from start(); valid until completed or aborted */
+	/* the argument of start(); valid until that start is completed or aborted */
+	const struct vcs_change *change;
 	u32 from;
 	const void *data;		/* group message; valid until the client acknowledges it */
 	size_t len;
@@ -95,14 +99,14 @@ static void user_listener_put(struct vcs_user *user)
 	kref_put(&user->ref, user_listener_free);
 }
 
-static void user_queue_work(struct vcs_user *user, struct delayed_work *work, u32 ms)
+static void user_listener_queue_work(struct vcs_user *user, struct delayed_work *work, u32 ms)
 {
 	kref_get(&user->ref);
 	if (!queue_delayed_work(vcs_wq, work, msecs_to_jiffies(ms)))
 		user_listener_put(user);
 }
 
-static void user_notify_work(struct work_struct *work)
+static void user_notify_client_work(struct work_struct *work)
 {
 	struct vcs_user *user = container_of(to_delayed_work(work),
 					     struct vcs_user, notify_work);
@@ -119,29 +123,29 @@ static void user_notify_work(struct work_struct *work)
 	 * vcs_users_detach_closed_clients().
 	 */
 	if (err && err != -ECONNREFUSED)
-		user_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
+		user_listener_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
 	mutex_unlock(&user->lock);
 	user_listener_put(user);
 }
 
-static void user_retry_notify_locked(struct vcs_user *user)
+static void user_retry_notify_client_locked(struct vcs_user *user)
 {
 	lockdep_assert_held(&user->lock);
 	user->notified = false;
-	user_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
+	user_listener_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
 }
 
 static void user_start_watchdog_locked(struct vcs_user *user)
 {
 	lockdep_assert_held(&user->lock);
-	user_queue_work(user, &user->watchdog_work, user->timeout_ms / WATCHDOG_TICKS);
+	user_listener_queue_work(user, &user->watchdog_work, user->timeout_ms / WATCHDOG_TICKS);
 }
 
 static void user_queue_callback_locked(struct vcs_user *user, enum vcs_listener_cb call)
 {
 	lockdep_assert_held(&user->lock);
 	__set_bit(call, &user->pending);
-	user_queue_work(user, &user->notify_work, 0);
+	user_listener_queue_work(user, &user->notify_work, 0);
 	user_start_watchdog_locked(user);
 }
 
@@ -208,7 +212,9 @@ static void user_message_cb(struct vcs_listener *listener, u32 nodeid,
 	struct vcs_user *user = to_user_listener(listener);
 	bool deliver;
 
-	/* Hold the message first, because the client may acknowledge the callback at once. */
+	/*
+	 * Hold the message before queuing the callback, which the client may acknowledge at once.
+	 */
 	vcs_listener_hold_message(listener);
 	mutex_lock(&user->lock);
 	deliver = user->sk && user->client_state != CLIENT_NEW && !user->withdrawn;
@@ -358,8 +364,11 @@ static void user_watchdog_work(struct work_struct *work)
 	user->idle_ticks = waiting ? user->idle_ticks + 1 : 0;
 	timed_out = user->idle_ticks > WATCHDOG_TICKS;
 	if (waiting && !timed_out) {
-		/* Notify the client again, in case it failed to fetch the callback with -ENOMEM. */
-		user_retry_notify_locked(user);
+		/*
+		 * Notify the client again, in case its attempt to fetch the callback failed with
+		 * -ENOMEM.
+		 */
+		user_retry_notify_client_locked(user);
 		user_start_watchdog_locked(user);
 	}
 	mutex_unlock(&user->lock);
@@ -381,7 +390,7 @@ static struct vcs_user *user_listener_alloc(struct net *net, struct vcs_cluster 
 	INIT_LIST_HEAD(&user->node);
 	user->cluster = vcs_cluster_hold(cluster);
 	strscpy(user->name, name, sizeof(user->name));
-	INIT_DELAYED_WORK(&user->notify_work, user_notify_work);
+	INIT_DELAYED_WORK(&user->notify_work, user_notify_client_work);
 	INIT_DELAYED_WORK(&user->watchdog_work, user_watchdog_work);
 	mutex_init(&user->client_lock);
 	mutex_init(&user->lock);
@@ -496,7 +505,7 @@ static bool match_no_client_locked(const struct vcs_user *user, const void *clus
 	return user->cluster == cluster && !user->sk;
 }
 
-/* True if one more listener at @level would not exceed the limits on the number of groups. */
+/* True if the limits on the number of groups leave room for another listener at @level. */
 static bool cluster_can_add_user_listener(const struct vcs_cluster *cluster, enum vcs_level level)
 {
 	const struct vcs_user *user;
@@ -649,7 +658,7 @@ static int user_fetch_callback_locked(struct vcs_user *user,
 	lockdep_assert_held(&user->lock);
 	err = fill(&call, arg);
 	if (err) {
-		user_retry_notify_locked(user);
+		user_retry_notify_client_locked(user);
 		return err;
 	}
 	user->notified = false;
@@ -703,7 +712,7 @@ void vcs_user_retry_notify(u64 cookie)
 	if (!user)
 		return;
 	mutex_lock(&user->lock);
-	user_retry_notify_locked(user);
+	user_retry_notify_client_locked(user);
 	mutex_unlock(&user->lock);
 	client_unlock_and_put(user, 0);
 }
@@ -870,8 +879,8 @@ u32 vcs_unregister_clientless_listeners(struct vcs_cluster *cluster)
 		mutex_lock(&user->client_lock);
 		if (user_has_no_client(user)) {
 			/*
-			 * I/O that the exited client started may continue, so the other members
-			 * must fence this incarnation (safety.rst, S5).
+			 * The client has exited, but its I/O may still be in flight, so the other
+			 * members must fence this incarnation (safety.rst, S5).
 			 */
 			vcs_incarnation_mark_io_in_flight(cluster);
 			user_listener_unregister(user);

@@ -21,10 +21,10 @@ struct sock;
 
 struct vcs_user_options {
 	enum vcs_level level;
-	bool storage_fence_ok;		/* see struct vcs_listener */
-	bool self_fence;		/* see struct vcs_listener */
+	bool storage_fence_ok;		/* storage fencing of a failed member is sufficient */
+	bool self_fence;		/* reboot this node if it is evicted */
 	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
-	/* once the client has fetched a start callback, its state needs recovery if it exits */
+	/* if the client exits after it has fetched a start callback, its state needs recovery */
 	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
 };
@@ -34,7 +34,7 @@ struct vcs_user_call {
 	enum vcs_listener_cb call;
 	u64 number;
 	const struct vcs_change *change;	/* set for START callbacks */
-	u32 nodeid;				/* sender of a MESSAGE callback's message */
+	u32 nodeid;				/* for MESSAGE callbacks: the sender */
 	const void *data;
 	size_t len;
 	bool quorate;				/* for CLUSTER_CHANGED callbacks */
@@ -72,9 +72,14 @@ void vcs_user_retry_notify(u64 cookie);
 int vcs_user_complete_stop(u64 cookie);
 int vcs_user_complete_start(u64 cookie, u64 seq, int error);
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len);
-/* Set whether the client has state that needs recovery. If not, its exit causes no fence. */
+/*
+ * Set whether the client has state that needs recovery. If it has none, this node is not fenced
+ * when the client exits.
+ */
 int vcs_user_set_dirty(u64 cookie, bool dirty);
-/* Record what the client is waiting for, for administrators. An empty @cause clears the text. */
+/*
+ * Set the status text that shows what the client is waiting for. An empty @cause clears the text.
+ */
 int vcs_user_set_waiting_for(u64 cookie, const char *cause);
 int vcs_user_withdraw(u64 cookie);
 int vcs_user_leave(u64 cookie);

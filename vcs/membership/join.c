@@ -52,7 +52,7 @@ static bool join_try_enter_joining_state(struct vcs_cluster *cluster, struct vcs
 	return proceed;
 }
 
-static void join_record_result(struct vcs_cluster *cluster, int err)
+static void record_join_result(struct vcs_cluster *cluster, int err)
 {
 	mutex_lock(&cluster->lock);
 	cluster->joining = false;
@@ -133,10 +133,13 @@ static void join_work(struct work_struct *work)
 	if (join_try_enter_joining_state(cluster, provider)) {
 		provider = NULL;
 		err = call_provider_join(cluster, &args);
-		/* No race with leave(), which is called only after join_record_result(). */
+		/*
+		 * This cannot race with the provider's leave(), which is called only after
+		 * record_join_result().
+		 */
 		if (!err)
 			vcs_get_admin_ops()->provider_joined(cluster);
-		join_record_result(cluster, err);
+		record_join_result(cluster, err);
 	}
 	kfree_sensitive(cluster->key);
 	cluster->key = NULL;
@@ -267,7 +270,7 @@ static int cluster_apply_join_request(struct vcs_cluster *cluster,
 	return cluster_setup_subsys(cluster);
 }
 
-/* Returns the error for a join of @cluster when @other already uses the same name. */
+/* Returns the errno with which to reject the join of @cluster, whose name @other already uses. */
 static int name_conflict_errno(const struct vcs_cluster *cluster,
 			       const struct vcs_cluster *other)
 {

@@ -171,7 +171,7 @@ void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
 				     error, reason);
 	if (stateful)
 		vcs_listeners_evict_locked(cluster);
-	/* If the provider's join() is running, join_record_result() queues leave_work instead. */
+	/* If the provider's join() is running, record_join_result() queues leave_work instead. */
 	if (!cluster->joining)
 		vcs_cluster_queue_leave_work(cluster);
 }
@@ -198,7 +198,7 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
  * Queues or wakes leave_work in three cases: this node must evict itself; a deferred leave has no
  * more state to send; or this node was evicted and its last stateful listener has unregistered.
  */
-static void leave_kick_work_if_needed_locked(struct vcs_cluster *cluster)
+static void kick_leave_work_if_needed_locked(struct vcs_cluster *cluster)
 {
 	if (!cluster->leaving && cluster->self_evict_reason)
 		vcs_cluster_queue_leave_work(cluster);
@@ -211,7 +211,7 @@ static void leave_kick_work_if_needed_locked(struct vcs_cluster *cluster)
 }
 
 static const struct vcs_subsys leave_subsys = {
-	.changed_locked = leave_kick_work_if_needed_locked,
+	.changed_locked = kick_leave_work_if_needed_locked,
 };
 
 void vcs_leave_setup(struct vcs_cluster *cluster)
@@ -293,7 +293,10 @@ static void evict_with_policy_locked(struct vcs_cluster *cluster, const char *re
 		vcs_self_fence(policy, cluster->name, reason);
 }
 
-/* Unless on_eviction= is given, reboot only if a listener has self_fence set (safety.rst, S7). */
+/*
+ * Evicts this node. Unless the join option on_eviction= was given, reboots the host only if a
+ * listener has self_fence set (safety.rst, S7).
+ */
 void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
@@ -472,7 +475,7 @@ void vcs_cluster_leave_work(struct work_struct *work)
 	mutex_unlock(&cluster->lock);
 	if (!leaving)
 		teardown_begin_when_ready(cluster);
-	else if (!joining) /* otherwise join_record_result() queues this work again */
+	else if (!joining) /* otherwise record_join_result() queues this work again */
 		teardown_finish(cluster);
 	vcs_cluster_put(cluster);
 }

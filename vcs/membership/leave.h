@@ -12,7 +12,10 @@ void vcs_del_ended_cluster_locked(struct vcs_net *vn, struct vcs_cluster *cluste
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
 void vcs_ended_list_clear(struct vcs_net *vn);
 
-/* Makes vcs_wait_for_reboot_blockers() wait for @cluster's teardown. False if already added. */
+/*
+ * Makes a reboot wait for the teardown of @cluster; see vcs_wait_for_reboot_blockers(). Returns
+ * false if the reboot is already waiting for @cluster.
+ */
 bool vcs_reboot_blocker_add(struct vcs_cluster *cluster);
 /* Undoes vcs_reboot_blocker_add(). Called after teardown, or if the leave was refused. */
 void vcs_reboot_blocker_del(struct vcs_cluster *cluster);

@@ -142,7 +142,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 
 	vcs_outbox_apply_view_locked(cluster);
 	vcs_listeners_cancel_starts_locked(cluster);
-	vcs_find_departed_with_state_locked(cluster, update, stateful);
+	vcs_find_stateful_departed_nodes_locked(cluster, update, stateful);
 	vcs_fence_apply_view_locked(cluster, new, update, stateful);
 	vcs_groups_apply_view_locked(cluster, update);
 	vcs_sync_apply_view_locked(cluster, new);
@@ -216,7 +216,10 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 	if (err == -ENOMEM)
 		*reason = "out of memory; publish the same view again";
 	vcs_view_put(fresh);
-	/* Preallocate the spare view. If this fails, the next view change may wait for memory. */
+	/*
+	 * Preallocate memory for the next view. If this fails, the next view change may have to
+	 * wait for memory.
+	 */
 	vcs_view_prealloc_spare(cluster, nr);
 	memalloc_noio_restore(noio);
 	return err;
@@ -300,7 +303,7 @@ void vcs_submit_ready(struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_GPL(vcs_submit_ready);
 
-static bool is_member_locked(struct vcs_cluster *cluster, u32 nodeid)
+static bool node_is_member_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_current_view_locked(cluster);
 
@@ -315,7 +318,7 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 	vcs_prequorum_mark_node_alive_locked(cluster, nodeid, 0);
 	if (cluster->provider_calls_closed || cluster->leave_deferred)
 		err = -ESHUTDOWN;
-	else if (!prev_fenced && is_member_locked(cluster, nodeid))
+	else if (!prev_fenced && node_is_member_locked(cluster, nodeid))
 		err = -EAGAIN;
 	else if (prev_fenced ? vcs_node_is_being_fenced_locked(cluster, nodeid) :
 			       vcs_fence_blocks_join_locked(cluster, nodeid))

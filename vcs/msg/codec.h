@@ -41,7 +41,7 @@ enum vcs_msg_type {
 	VCS_MSG_SYNC_END,		/* state transfer: end marker */
 	VCS_MSG_FENCE_ALIVE,		/* delivery confirms that the sender is not being fenced */
 	VCS_MSG_FENCE_LEASE,		/* remaining lease time of a storage-fenced node */
-	VCS_MSG_DIVERGED,		/* two members have delivered different messages */
+	VCS_MSG_DIVERGED,		/* the members' message sequences differ */
 	VCS_MSG_NR_TYPES
 };
 
@@ -75,7 +75,7 @@ struct vcs_msg {
 	u64 actor_incarnation;
 	/* fence list sort key, group message number, or the send time of a FENCE_ALIVE in ms */
 	u64 order;
-	u64 generation;			/* SYNC messages: the view that the transfer is for */
+	u64 generation;			/* SYNC messages: generation of the transfer's view */
 	u32 index;			/* index in vcs_groups.groups */
 	u32 level;
 	u32 listener;

@@ -43,7 +43,8 @@
 struct vcs_outbox {
 	struct vcs_cluster *cluster;
 	struct delayed_work work;
-	struct delayed_work evict_work;	/* runs DIVERGED_REPORT_MS after a divergence */
+	/* evicts this node DIVERGED_REPORT_MS after the members' message sequences have diverged */
+	struct delayed_work evict_work;
 	spinlock_t lock;		/* protects @stopped */
 	bool stopped;
 	mempool_t *pool;
@@ -76,7 +77,7 @@ struct outbox_item {
 
 struct vcs_sync {
 	struct vcs_sync_rule rule;
-	bool sending;			/* this node is the sender and has not sent all state yet */
+	bool sending;			/* this node is still sending the state to new members */
 	u32 next_handler;		/* index of the handler whose state is being sent */
 	u32 cursor;			/* where the current handler resumes sending its state */
 	const struct vcs_msg_handler *handlers[HANDLERS_MAX];
@@ -92,7 +93,9 @@ static void outbox_schedule_work(struct vcs_outbox *outbox, unsigned int delay_m
 	unsigned long flags;
 
 	spin_lock_irqsave(&outbox->lock, flags);
-	/* For a nonzero delay, avoid mod_delayed_work(), which could postpone queued work. */
+	/*
+	 * With a delay, do not use mod_delayed_work(): it could postpone work that is already due.
+	 */
 	if (!outbox->stopped && delay_ms)
 		queue_delayed_work(vcs_wq, &outbox->work, msecs_to_jiffies(delay_ms));
 	else if (!outbox->stopped)
@@ -282,7 +285,7 @@ static int outbox_schedule_retry(struct vcs_outbox *outbox, int err)
  * Return the newest format that all members can decode. A member that has not sent anything in this
  * view is assumed to support only the oldest format.
  */
-static u8 common_wire_format_locked(struct vcs_cluster *cluster)
+static u8 newest_common_wire_format_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	u8 format = VCS_FORMAT_LAST;
@@ -317,7 +320,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	item = mempool_alloc(outbox->pool, GFP_NOWAIT | __GFP_NOWARN);
 	if (!item)
 		return outbox_schedule_retry(outbox, -ENOMEM);
-	len = vcs_msg_encode(msg, common_wire_format_locked(cluster), item->data,
+	len = vcs_msg_encode(msg, newest_common_wire_format_locked(cluster), item->data,
 			     VCS_MSG_BODY_MAX);
 	if (len < 0) {
 		mempool_free(item, outbox->pool);
@@ -587,7 +590,7 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 
 	outbox->max_format[sender] = msg.max_format;
 	err = vcs_msg_dispatch_locked(cluster, from, &msg);
-	/* After -ENOMEM, the caller delivers the same message again. */
+	/* Record the delivery only on success: after -ENOMEM, the caller retries this message. */
 	if (!err)
 		vcs_order_record_delivery(&outbox->order, sender, &stamp, data, body_len);
 	return err;

@@ -35,7 +35,10 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 /* Message handlers of a subsystem with replicated state. All callbacks run under cluster.lock. */
 struct vcs_msg_handler {
 	u64 types;			/* mask of BIT_ULL(enum vcs_msg_type) */
-	/* Apply a non-SYNC message. On -ENOMEM, change nothing: the message is redelivered. */
+	/*
+	 * Apply a message other than a state transfer (SYNC) message. On -ENOMEM, change nothing:
+	 * the message is redelivered.
+	 */
 	int (*deliver_locked)(struct vcs_cluster *cluster, u32 from,
 			      const struct vcs_msg *msg);
 	/* Called after every non-SYNC message, including those of other handlers. */

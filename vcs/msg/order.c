@@ -54,7 +54,7 @@ void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view)
 {
 	u32 history = order->history;
 
-	if (history) /* must not become 0, which means unknown */
+	if (history) /* a known history must never become 0, which means unknown */
 		history = digest_add(history, digest_at_position(order, order->position)) ?: 1;
 	else if (view_has_only_new_members(view))
 		history = FNV32_BASIS;

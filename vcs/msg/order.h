@@ -25,15 +25,18 @@ struct vcs_order {
 	u32 generation;
 	u32 sent;
 	u32 position;
-	u32 history;				/* see struct vcs_order_stamp */
-	u32 digests[VCS_ORDER_DIGESTS];		/* indexed by position, modulo the array size */
-	u32 delivered[VCS_MEMBERS_MAX];		/* per sender, indexed like view->members */
+	/* digest of all messages of earlier views; 0 if unknown */
+	u32 history;
+	/* the digest after N deliveries is at index N % VCS_ORDER_DIGESTS */
+	u32 digests[VCS_ORDER_DIGESTS];
+	/* number of messages delivered from each sender, indexed like view->members */
+	u32 delivered[VCS_MEMBERS_MAX];
 };
 
 enum vcs_order_verdict {
 	VCS_ORDER_NEXT,		/* the message may be delivered */
 	VCS_ORDER_STALE,	/* sent in an earlier view; all members ignore the message */
-	/* The provider has broken its contract: */
+	/* The remaining values mean that the provider has violated the agreed order: */
 	VCS_ORDER_DUPLICATE,
 	VCS_ORDER_GAP,
 	VCS_ORDER_EARLY,
@@ -42,7 +45,10 @@ enum vcs_order_verdict {
 };
 
 void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view);
-/* Return the next trailer. Uses up a sequence number, so the caller must send the message. */
+/*
+ * Return the trailer for the next outgoing message. This consumes a sequence number, so the caller
+ * must then send the message.
+ */
 struct vcs_order_stamp vcs_order_stamp_next_msg(struct vcs_order *order);
 /*
  * Check that a message with @stamp is the next one expected from @sender, which is an index into

@@ -75,7 +75,10 @@ struct vcs_reserve_watchdog {
 	char problem[VCS_RESERVE_TEXT_SIZE];
 };
 
-/* VCS_RESERVE_END_UNFENCE has succeeded, so only the kernel may register this node's key now. */
+/*
+ * The disk is unfenced (VCS_RESERVE_END_UNFENCE has succeeded). From now on, only the kernel may
+ * register this node's key on the disk.
+ */
 #define VCS_RESERVE_DISK_UNFENCED	0x1
 /* Each path to the disk either has this node's key registered or is not used for I/O. */
 #define VCS_RESERVE_DISK_REGISTERED	0x2
@@ -118,7 +121,7 @@ enum vcs_reserve_path_state {
 	VCS_RESERVE_PATH_UNUSABLE,
 };
 
-/* If the path is usable, check immediately that it still has this node's key registered. */
+/* Ask the kernel to check at once that this node's key is still registered on a usable path. */
 #define VCS_RESERVE_PATH_PROBE	0x1
 /*
  * The multipath device is using the path. After user space has taken a path out of the multipath
