@@ -3,10 +3,11 @@
  * The cluster object and its locking rules.
  *
  * Lock order, outermost first:
- * waiting_lock	the listeners that wait for a cluster (listener/attach.c)
  * vcs_net.lock	the cluster lists of a network namespace
+ * waiting_lock	the listeners that wait for a cluster (listener/attach.c)
  * cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
- * notify.lock, log.lock and the locks that are private to a file are innermost.
+ * vcs_net.lock and waiting_lock are never held at the same time. notify.lock and log.lock are
+ * innermost. Documentation/internals/locking.rst also lists the locks that are private to a file.
  *
  * No lock is held across a provider's join(), leave() or submit(), a fence method or a listener
  * callback. Provider calls take cluster.lock. Readers of the view take no lock. User space is
