@@ -105,7 +105,7 @@ int ub_validate_resume_cmd(const struct ub_state *state,
 				    "UUID: differs from the kernel's view; send EVICTED if that view's cluster no longer exists");
 	if (state->generation != generation)
 		return ub_set_error(error, VCS_UB_A_GENERATION, -ESTALE,
-				    "GENERATION: resume with the generation returned by CLAIM, then send each later VIEW");
+				    "GENERATION: differs from the kernel's view; resume with the generation returned by CLAIM, then send any newer views");
 	return 0;
 }
 
