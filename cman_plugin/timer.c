@@ -255,7 +255,10 @@ u32 cman_stall_detector_poll_age_ms(void)
 	return age > 0 ? min_t(u64, div_u64(age, NSEC_PER_MSEC), U32_MAX) : 0;
 }
 
-/* Cancel the work item that checks process scheduling. Call after the last ticker is removed. */
+/*
+ * Cancel the work item that detects whether processes are still being scheduled. Call this after
+ * the last ticker has been removed.
+ */
 void cman_stall_detector_stop(void)
 {
 	cancel_work_sync(&progress_work);

@@ -218,7 +218,8 @@ enum cman_form_wait {
 
 struct cman_wait_status {
 	enum cman_form_wait reason;
-	cman_set missing;	/* awaited nodes; for CMAN_FORM_JOINING, a cluster member */
+	/* nodes being waited for; with CMAN_FORM_JOINING, the member that this node discovered */
+	cman_set missing;
 	u32 unknown_nodeid;	/* valid only with CMAN_FORM_UNKNOWN_NODE */
 	u32 left_ms;		/* remaining wait time, if the wait has a timeout */
 };

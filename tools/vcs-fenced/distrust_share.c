@@ -251,8 +251,8 @@ static void import_distrust_record(const struct exchange *exchange, uint32_t sen
 	}
 }
 
-static void import_cleared_record(const char *cluster, uint32_t sender, uint32_t nodeid,
-				  const struct device *device, const char *incarnation)
+static void clear_distrust_from_peer(const char *cluster, uint32_t sender, uint32_t nodeid,
+				     const struct device *device, const char *incarnation)
 {
 	bool was_distrusted = distrust_lookup(cluster, nodeid, device);
 
@@ -288,7 +288,7 @@ static void import_distrust_from_peer(const struct vcs_message *member, void *ar
 		if (strcmp(name + end, CLEARED_SUFFIX))
 			import_distrust_record(exchange, sender, nodeid, device, incarnation);
 		else
-			import_cleared_record(cluster, sender, nodeid, device, incarnation);
+			clear_distrust_from_peer(cluster, sender, nodeid, device, incarnation);
 	}
 	target_free(target);
 }

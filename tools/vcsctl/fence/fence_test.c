@@ -41,7 +41,8 @@ struct liveness {
 	const struct conf *conf;
 	const struct conf_node *self;
 	int healthy_score;
-	char *write_script;	/* shell script that counts writable disks; NULL to ping */
+	/* shell script that counts writable disks; if NULL, liveness is tested with ping instead */
+	char *write_script;
 };
 
 #define DISKS_MAX	125	/* the disk count is returned as an exit status; 126+ is reserved */

@@ -262,11 +262,14 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 }
 
 /*
- * Returns true if this node has missed a fence.conf update, as after a restore from backup. The
- * outdated fence.conf could cause the wrong host to be powered off. The caller therefore does not
- * store the nodelist, and vcs-fenced then refuses to fence. Returns false if the nodelist file is
- * already current. Also returns false if this node's removal is complete: a removed node never
- * fences again, and must be able to store that removal (safety.rst, T3).
+ * Returns true if this node has missed a fence.conf update, for example because it was restored
+ * from a backup. An outdated fence.conf could power off the wrong host, so the caller must not
+ * store the nodelist. vcs-fenced then refuses to fence.
+ *
+ * A missed update is ignored in two cases:
+ * - The nodelist file is already up to date.
+ * - This node has been completely removed from the cluster. It will never fence again, and it must
+ *   be able to record its own removal (safety.rst, T3).
  */
 static bool local_fence_conf_is_stale(const struct conf *conf, struct nodelist *nodelist)
 {
