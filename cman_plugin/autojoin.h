@@ -5,7 +5,8 @@
 
 #include <linux/init.h>
 
-int __init cman_autojoin_validate_param(void);	/* logs an invalid "join" parameter */
+/* Validate the "join" parameter, and log an error if it is invalid. */
+int __init cman_autojoin_validate_param(void);
 void __init cman_autojoin_start(void);
 void cman_autojoin_stop(void);
 

@@ -30,10 +30,10 @@ static bool dequeue_action(struct cman_engine *engine)
 }
 
 /*
- * Stop the engine because the core's state no longer matches the state machine's. The other nodes
- * will see the heartbeats stop and treat this node as failed. If this node is a member, tell the
- * core that quorum is lost and that the provider has failed. If this node is still joining, fail
- * the join.
+ * Stop the engine because the core's state no longer matches the state machine's. If this node is a
+ * member, report to the core that quorum is lost and that the provider has failed. If this node is
+ * still joining, fail the join. A stopped engine sends no heartbeats, so the other nodes will treat
+ * this node as failed.
  */
 static void engine_stop_on_fatal_error(struct cman_engine *engine, const char *reason, int err)
 {

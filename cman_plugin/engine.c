@@ -245,8 +245,9 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 }
 
 /*
- * Return the index of @nodeid, or CMAN_NO_INDEX. The lookup is lockless so that unauthenticated
- * senders cannot contend for engine->lock; the result is rechecked under the lock.
+ * Return the nodelist index of @nodeid, or CMAN_NO_INDEX if the node is not listed. The lookup is
+ * lockless so that unauthenticated senders cannot cause contention on engine->lock. The result is
+ * checked again later, under the lock.
  */
 static u32 remote_index_by_nodeid(const struct cman_engine *engine, u32 nodeid)
 {

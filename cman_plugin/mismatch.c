@@ -23,7 +23,8 @@
  */
 static const struct {
 	const char *local;
-	const char *remote;	/* replaces @local if the peer reported the mismatch */
+	/* The text to log instead of @local if the peer detected the mismatch. */
+	const char *remote;
 	bool unauthenticated;	/* the packet and its source address may be forged */
 } mismatch_texts[CMAN_MISMATCH_COUNT] = {
 	[CMAN_MISMATCH_VERSION] = {
@@ -82,7 +83,10 @@ static bool mismatch_is_expired(const struct cman_mismatch_entry *entry, u64 now
 	       now_ms - entry->seen_ms >= CMAN_MISMATCH_EXPIRE_MS;
 }
 
-/* Return the entry that matches @key, else a free entry with an index below @limit, else NULL. */
+/*
+ * Return the log entry that matches @key. If there is none, return an expired or unused entry among
+ * the first @limit entries, or NULL if those are all in use.
+ */
 static struct cman_mismatch_entry *mismatch_find_or_alloc(struct cman_mismatch_log *log,
 							  const struct cman_mismatch_entry *key,
 							  u32 limit)
@@ -113,9 +117,10 @@ static void mismatch_format(const struct cman_mismatch_entry *entry, u32 nodeid,
 }
 
 /*
- * Record a mismatch, and log it if it is new. Returns true if the sender should be notified now.
- * @nodeid is 0 for an unauthenticated, unknown sender; mismatches of such senders are recorded per
- * source address.
+ * Record a mismatch, and log it if it is new. @nodeid is 0 if the sender is unauthenticated and
+ * unknown. The mismatch is then recorded under the packet's source address.
+ *
+ * Returns true if the sender should be notified of the mismatch now.
  */
 static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type, bool remote,
 			    const struct cman_packet *packet, u32 nodeid, u32 limit)
@@ -151,7 +156,10 @@ static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type,
 	return notify;
 }
 
-/* True if @a should be shown rather than @b. Prefer authenticated, then more recent mismatches. */
+/*
+ * Return true if mismatch @a should be shown instead of @b. A mismatch from an authenticated packet
+ * takes precedence. If that does not decide, the more recent mismatch does.
+ */
 static bool mismatch_is_more_relevant(const struct cman_mismatch_entry *a,
 				      const struct cman_mismatch_entry *b)
 {
@@ -160,7 +168,10 @@ static bool mismatch_is_more_relevant(const struct cman_mismatch_entry *a,
 	return a->seen_ms > b->seen_ms;
 }
 
-/* Set @best to the most relevant recent mismatch of @nodeid (0: any). Return false if none. */
+/*
+ * Copy the most relevant recent mismatch with node @nodeid to @best. If @nodeid is 0, consider all
+ * nodes. Returns false if there is no recent mismatch.
+ */
 static bool mismatch_find_recent(struct cman_engine *engine, u32 nodeid,
 				 struct cman_mismatch_entry *best)
 {

@@ -230,9 +230,12 @@ static int proposed_nodelist_set_nodes(struct cman_engine *engine,
 }
 
 /*
- * Put @nr cluster keys into the proposed nodelist: going from one key to two adds a random new key,
- * and going from two to one drops the old key. If the current nodelist changes after this function
- * has copied the keys, the state machine rejects the proposal as stale.
+ * Set the cluster keys of the proposed nodelist. @nr is the new number of keys. A change from one
+ * key to two starts a key rotation by adding a random key. A change from two keys to one ends the
+ * rotation by dropping the old key.
+ *
+ * If the current nodelist changes after this function has copied the keys, the state machine
+ * rejects the proposal as stale.
  */
 static int proposed_nodelist_set_keys_locked(struct cman_engine *engine, u32 nr)
 {

@@ -307,7 +307,8 @@ static int parse_option(struct cman_parser *p, char *text)
 	if (p->seen & BIT(opt))
 		return set_parse_error(p, "\"%s\": option is specified twice", text);
 	p->seen |= BIT(opt);
-	value = args[0].from;	/* NUL-terminated: the value is the end of @text */
+	/* The value extends to the end of @text, so it is NUL-terminated. */
+	value = args[0].from;
 	if (opt < NR_NUMERIC_OPTS)
 		return parse_number(p, opt, text, value);
 	return parse_string_option(p, opt, text, value);

@@ -44,7 +44,8 @@ union cman_addr {
 };
 
 struct cman_peer_option {
-	union cman_addr addr[VCS_LINKS_MAX];	/* unset for the local node if peers= omits it */
+	/* The node's address on each link. The local node has no addresses if peers= omits it. */
+	union cman_addr addr[VCS_LINKS_MAX];
 	u32 nodeid;
 	u32 votes;
 };
@@ -62,11 +63,13 @@ struct cman_join_opts {
 	u32 join_wait;	/* in seconds */
 	u32 reboot_fences;
 	bool no_auth;
-	const u8 *blob;		/* serialized nodelist from disk, or NULL */
+	/* The serialized nodelist that was stored on disk, or NULL if none was given. */
+	const u8 *blob;
 	u32 blob_len;
 	u32 nr_peers;
 	struct cman_peer_option peers[CMAN_NODES_MAX];	/* sorted by nodeid */
-	union cman_addr bind;		/* listen address; sa_family 0 means all addresses */
+	/* The address to listen on. If sa_family is 0, listen on all addresses. */
+	union cman_addr bind;
 };
 
 int cman_join_opts_parse(struct cman_join_opts *opts, const struct vcs_join_args *args,

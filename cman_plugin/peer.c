@@ -103,7 +103,10 @@ void cman_remote_send_probe_locked(struct cman_engine *engine,
 		probe_send(engine, packet, packet->from, true);
 }
 
-/* Return the verified address of @incarnation, or NULL if it uses its nodelist address. */
+/*
+ * Return the address at which @incarnation of @remote has replied to a probe. Return NULL if the
+ * incarnation uses its nodelist address or has not replied yet.
+ */
 static struct cman_verified_addr *find_verified_addr(struct cman_remote *remote, u64 incarnation)
 {
 	u32 i;

@@ -17,9 +17,11 @@ struct cman_remote;
  * @addr_changed are protected by engine->lock.
  */
 struct cman_verified_addr {
-	union cman_addr addr;		/* sa_family is 0 if the nodelist address is used */
+	/* The verified address. If sa_family is 0, the address in the nodelist is used instead. */
+	union cman_addr addr;
 	bool addr_changed;		/* @addr changed, so @path is out of date */
-	struct cman_path path;		/* route to @addr; under engine->send_lock */
+	/* The cached route to @addr. Protected by engine->send_lock. */
+	struct cman_path path;
 };
 
 /* When each probe or probe reply was last sent, indexed by a hash of the message. */

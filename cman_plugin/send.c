@@ -10,7 +10,8 @@
 #include "engine.h"
 #include "send.h"
 
-#define TX_QUEUE_MAX	1024	/* maximum queued packets; half are reserved for heartbeats */
+/* Maximum number of queued packets. Half of the queue is reserved for heartbeats. */
+#define TX_QUEUE_MAX	1024
 
 /*
  * The recipients of a packet, grouped by the destination address to use on link 0: the address in
@@ -25,7 +26,8 @@ struct cman_targets {
 struct cman_tx_cb {
 	u64 seq;
 	bool heartbeat;
-	bool notice;			/* a removal notice, which is sent unencrypted */
+	/* True if the packet is a removal notice, which is sent unencrypted. */
+	bool notice;
 	bool to_addr;			/* send to @addr instead of the nodes in @to */
 	u8 flags;			/* CMAN_OUTER_* */
 	union {

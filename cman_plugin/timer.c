@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The heartbeat timer, which is shared by all clusters and keeps packet reception running under
- * real-time load. This file also checks that the kernel still schedules processes.
+ * real-time load. This file also contains the stall detector, which detects a node that still
+ * handles interrupts but no longer runs tasks.
  *
  * Once ksoftirqd is awake, it handles all softirqs, including NET_RX. A real-time task that starves
  * ksoftirqd therefore blocks packet reception. However, if a high-priority tasklet is pending on a
@@ -49,9 +50,10 @@ struct cman_cpu_timer {
 	struct hrtimer timer;
 	struct tasklet_struct tasklet;
 	u64 fast_until_ns;
-	/* task that the timer interrupted; never dereferenced */
+	/* The task that the timer interrupted. The pointer is only compared, never dereferenced. */
 	struct task_struct *interrupted;
-	u32 deferred;				/* times the tasklet ran in a different task */
+	/* How often the tasklet has run in a task other than @interrupted. */
+	u32 deferred;
 };
 
 struct workqueue_struct *cman_wq;
@@ -100,8 +102,8 @@ static void detect_threadirqs(struct cman_cpu_timer *ct)
 }
 
 /*
- * Record the time of this tick and return the tick's delay, in ms. If another CPU has meanwhile run
- * a later tick, return 0, because that tick has already reported the delay.
+ * Record the time of this tick, and return how late the tick is, in ms. The result is 0 if another
+ * CPU has meanwhile run a later tick, because that tick has already reported the delay.
  */
 static u32 ticker_record_tick(struct cman_ticker *ticker, u64 now)
 {
@@ -255,10 +257,7 @@ u32 cman_stall_detector_poll_age_ms(void)
 	return age > 0 ? min_t(u64, div_u64(age, NSEC_PER_MSEC), U32_MAX) : 0;
 }
 
-/*
- * Cancel the work item that detects whether processes are still being scheduled. Call this after
- * the last ticker has been removed.
- */
+/* Cancel the stall detector's work item. Call this after the last ticker has been removed. */
 void cman_stall_detector_stop(void)
 {
 	cancel_work_sync(&progress_work);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A periodic timer that keeps running under heavy CPU load, and a stall detector, which checks that
- * processes are still being scheduled. Both are shared by all clusters.
+ * The heartbeat timer, which keeps running under heavy CPU load, and the stall detector, which
+ * detects a node that still handles interrupts but no longer runs tasks. Both are shared by all
+ * clusters.
  */
 #ifndef _CMAN_TIMER_H
 #define _CMAN_TIMER_H
@@ -38,7 +39,8 @@ void cman_ticker_del(struct cman_ticker *ticker);
 /* Return the name of the kernel feature that lets CPU load delay heartbeats, or NULL if none. */
 const char *cman_timer_degraded_reason(void);
 
-void cman_stall_detector_touch(void);	/* record that processes are still being scheduled */
+/* Reset the stall detector, as if its work item had just run. */
+void cman_stall_detector_touch(void);
 void cman_stall_detector_stop(void);
 
 /* Requeue the stall detector's work item, and return the time since that work item last ran. */

@@ -14,21 +14,32 @@ struct socket;
 
 /* A destination address and its cached route. Protected by engine->send_lock unless noted. */
 struct cman_path {
-	union cman_addr addr;		/* sa_family is 0 if the address is unknown */
+	/* The destination address. If the address is unknown, sa_family is 0. */
+	union cman_addr addr;
 	struct dst_cache cache;
-	u8 link;			/* link number; selects the source address */
-	bool rx_seen;			/* a packet arrived since the last send; lockless */
+	/* The link number, which selects the source address. */
+	u8 link;
+	/* True if a packet has arrived since the last send. Accessed without the lock. */
+	bool rx_seen;
 };
 
 struct cman_transport {
-	struct net *net;		/* not refcounted; netns exit closes the transport */
+	/*
+	 * The network namespace. No reference is held, because the transport is closed when the
+	 * namespace exits.
+	 */
+	struct net *net;
 	struct socket *sock4;
 	struct socket *sock6;
 	__be16 port;
 	union cman_addr bind;
-	union cman_addr conf_addr[VCS_LINKS_MAX];	/* our addresses; under engine->send_lock */
+	/* The local node's nodelist address on each link. Protected by engine->send_lock. */
+	union cman_addr conf_addr[VCS_LINKS_MAX];
 	struct sk_buff_head pool;	/* emergency buffers, used when memory is low */
-	/* total number of links of all nodes; determines the size of @pool; read locklessly */
+	/*
+	 * The total number of links of all nodes, which determines the size of @pool. Read without
+	 * a lock.
+	 */
 	u32 nr_paths;
 	/*
 	 * Called in softirq context. @to is the local address that the packet was sent to. @data is

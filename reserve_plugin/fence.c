@@ -189,9 +189,10 @@ static void fence_poll_workfn(struct work_struct *work)
 DECLARE_DELAYED_WORK(reserve_fence_work, fence_poll_workfn);
 
 /*
- * Return the struct reserve_fence of an earlier request for the same incarnation, or else recycle
- * the unused entry of ctx->fences whose last request is oldest. Returns NULL if the incarnation
- * already has a pending request, or if all of ctx->fences are in use.
+ * Find the entry of ctx->fences to use for @request. Reuse the entry of an earlier request for the
+ * same incarnation if there is one. Otherwise, recycle the least recently used idle entry.
+ *
+ * Returns NULL if the incarnation already has a pending request, or if all entries are in use.
  */
 static struct reserve_fence *fence_find_or_alloc_locked(struct reserve_ctx *ctx,
 							const struct vcs_fence_request *request)

@@ -40,7 +40,8 @@ enum reserve_preempt_state {
 struct reserve_preempt {
 	u32 first;		/* index of the disk that is preempted first */
 	struct reserve_preempt_disk {
-		u64 key;	/* the victim's key; valid in states FOUND, BUSY and DONE */
+		/* The victim's key. Valid only in the states FOUND, BUSY and DONE. */
+		u64 key;
 		enum reserve_preempt_state state;
 		u32 nr_preempts;	/* number of completed preempts, including failed ones */
 		bool aborted;	/* a PREEMPT AND ABORT of @key has succeeded */
@@ -48,9 +49,11 @@ struct reserve_preempt {
 };
 
 /*
- * Search @keys for the key of node @nodeid. Ignore keys whose cluster ID differs from that in our
- * key @own. Return the node's key, RESERVE_KEY_MULTIPLE if the node has several different keys, or
- * 0 if the node has no key for @incarnation. Incarnation 0 matches any key.
+ * Search @keys for the key of node @nodeid. Only keys that have the same cluster ID as our key
+ * @own are considered.
+ *
+ * Return 0 if the node has no key for @incarnation (an @incarnation of 0 matches any key).
+ * Otherwise, return the node's key, or RESERVE_KEY_MULTIPLE if the node has several different keys.
  */
 u64 reserve_find_node_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation);
 /*

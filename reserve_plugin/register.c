@@ -68,9 +68,11 @@ int reserve_end_unfence_locked(struct reserve_path *path)
 }
 
 /*
- * Return true if @path is known to have been registered before any fence of this node. That is so
- * if the disk has no unverified REGISTER. It is also so if, since the key was found on @path, a
- * probe has succeeded or a majority has renewed the lease in an unchanged view.
+ * Return true if @path is known to have been registered before any fence of this node. Any of the
+ * following is sufficient:
+ * - The disk has no unverified REGISTER.
+ * - A probe has succeeded since the key was found on @path.
+ * - A majority has renewed the lease since the key was found, and the view has not changed.
  */
 static bool key_is_verified_locked(const struct reserve_path *path)
 {

@@ -31,26 +31,38 @@
 struct reserve_worker {
 	struct work_struct work;
 	struct reserve_path *path;
-	struct reserve_keys *keys;	/* last READ KEYS result; private to the worker */
+	/* The result of the last READ KEYS. Only this worker accesses the buffer. */
+	struct reserve_keys *keys;
 };
 
 struct reserve_path {
-	struct list_head node;		/* in reserve_disk.paths; empty once the path is removed */
-	struct reserve_disk *disk;	/* constant; the path holds a reference on disk->ctx */
+	/* Entry in reserve_disk.paths. list_empty() is true once the path has been removed. */
+	struct list_head node;
+	/* The path's disk, which never changes. The path holds a reference on disk->ctx. */
+	struct reserve_disk *disk;
 	const struct reserve_transport *transport;
-	struct reserve_handle handle;	/* constant */
-	struct reserve_handle claim;	/* exclusive open; keeps multipath from using the path */
+	struct reserve_handle handle;	/* the open block device, which never changes */
+	/* An exclusive open of the device, which keeps multipath from using the path. */
+	struct reserve_handle claim;
 	unsigned long active_workers;	/* bitmap of queued or running workers */
 	int target_port;
-	/* USABLE only if the key was registered before any fence of this node (reserve.rst, R5) */
+	/*
+	 * The path becomes USABLE only once its key is known to have been registered before any
+	 * fence of this node (reserve.rst, R5).
+	 */
 	enum vcs_reserve_path_state state;
 	const char *problem;		/* why multipath is not using the path, or NULL */
 	bool out_of_use;		/* multipath was not using the path at the last check */
-	/* a REGISTER sent on this path is not yet known to precede any fence of this node */
+	/*
+	 * True if a REGISTER was sent on this path and is still unverified, that is, the REGISTER
+	 * might have reached the disk after this node was fenced.
+	 */
 	bool register_sent;
 	bool probe_needed;		/* a probe must be sent to renew the lease */
 	bool probe_failed;		/* the last probe got no answer */
-	/* when the local key was found on this path; 0 unless the key awaits verification */
+	/*
+	 * When the local key was found on this path. This is 0 unless the key awaits verification.
+	 */
 	u64 key_seen_ns;
 	u64 retry_at_ms;		/* when a failed registration or preempt may be retried */
 	struct reserve_worker workers[];
@@ -59,7 +71,8 @@ struct reserve_path {
 struct reserve_disk {
 	struct reserve_ctx *ctx;
 	struct list_head paths;
-	u64 id;				/* unique ID used in ioctls; 0 once the disk is removed */
+	/* The unique ID by which ioctls refer to the disk, or 0 once the disk has been removed. */
+	u64 id;
 	enum vcs_disk_state state;
 	char name[VCS_RESERVE_WWID_SIZE];
 	/* why vcs-pathd refuses to unfence the disk, or a warning from vcs-pathd */
@@ -73,7 +86,9 @@ struct reserve_disk {
 	 * has this generation; see register.c.
 	 */
 	u64 register_generation;
-	/* when the oldest unanswered probe began; 0 once a path that can do I/O has replied */
+	/*
+	 * When the oldest unanswered probe began. Reset to 0 when a path that can do I/O replies.
+	 */
 	u64 probe_pending_ms;
 	u64 confirmed_ns;		/* send time of the last successful probe */
 };
@@ -83,13 +98,15 @@ struct reserve_disk {
  * preempts have succeeded: a preempt cannot be repeated once the key has been removed.
  */
 struct reserve_fence {
-	struct vcs_fence_request *request;	/* NULL if no request is pending */
-	u32 nodeid;			/* 0 if the entry is unused */
+	/* The pending fence request, or NULL if there is none. */
+	struct vcs_fence_request *request;
+	/* The victim's node ID, or 0 if this entry is unused. */
+	u32 nodeid;
 	/* number of workers with a command in flight for this fence */
 	u32 users;
 	u64 incarnation;
 	u64 start_ms;
-	/* when the wait for the victim's lease to expire began, or 0 */
+	/* When the wait for the victim's lease to expire began, or 0 if it has not begun. */
 	u64 preempted_ms;
 	struct reserve_preempt preempt;
 };
@@ -99,18 +116,23 @@ struct reserve_ctx {
 	struct kref ref;		/* held by reserve_contexts and by each path */
 	struct vcs_unfence *unfence;	/* NULL once this node is no longer a member */
 	char cluster[VCS_NAME_MAX + 1];
-	u64 key;			/* local reservation key; constant once @key_is_final */
+	/* The local reservation key. It no longer changes once @key_is_final is set. */
+	u64 key;
 	bool key_is_final;		/* VCS_RESERVE_KEY_LEASE in @key will no longer change */
-	char no_watchdog[VCS_RESERVE_TEXT_SIZE];	/* why the key has no lease flag */
+	/* The reason why this node has no lease, for example a missing watchdog. */
+	char no_watchdog[VCS_RESERVE_TEXT_SIZE];
 	u64 created_ms;
 	/* the core was told that this node is unfenced, so the node may be writing to the disks */
 	bool unfenced;
-	/* time of the last lease renewal by a disk probe; 0 until the lease begins */
+	/* When a disk probe last renewed the lease, or 0 if the lease has not begun. */
 	u64 disk_renewed_ms;
 	u32 probe_index;		/* index in @disks of the last round-robin probe */
 	u64 quorum_renewed_ms;		/* time of the last lease renewal by the majority */
 	struct reserve_fence fences[RESERVE_FENCES_MAX];
-	/* paths that are removed but not yet freed; they still refer to entries in @disks */
+	/*
+	 * The number of paths that have been removed but not freed yet. Such paths still point to
+	 * entries in @disks.
+	 */
 	atomic_t nr_removed_paths;
 	bool disks_are_agreed;		/* all nodes have the same disk list */
 	struct reserve_disk disks[VCS_DISKS_MAX];	/* a disk's index never changes */

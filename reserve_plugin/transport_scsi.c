@@ -180,7 +180,8 @@ static int scsi_path_get_target_port(struct block_device *bdev)
 }
 
 static const struct reserve_transport scsi_transport = {
-	.nr_workers = 2,	/* a slow preempt must not delay the probes that renew the lease */
+	/* Use two workers, so that a slow preempt cannot delay the probes that renew the lease. */
+	.nr_workers = 2,
 	.target_port = scsi_path_get_target_port,
 	.read_keys = scsi_path_read_keys,
 	.register_key = scsi_path_register,

@@ -177,10 +177,11 @@ bool cman_prev_incarnation_is_fenced(const struct cman_sm *sm, u32 index)
 static void request_join_permission(struct cman_sm *sm, u32 index);
 
 /*
- * Return true if this node may send challenges to joiners. That is the case if this node is an
- * active member and the coordinator. Normally it must also be the Paxos leader, so that only one
- * node challenges a joiner. The exception is a coordinator that cannot become leader without the
- * joiners' votes.
+ * Return true if this node may send challenges to joiners.
+ *
+ * This node must be an active member and the coordinator. It must also be the Paxos leader, so that
+ * only one node challenges a joiner. As an exception, a coordinator that is still collecting
+ * promises may send challenges if it cannot reach a majority without the joiners' votes.
  */
 static bool may_challenge_joiners(const struct cman_sm *sm)
 {
@@ -427,13 +428,14 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 }
 
 /*
- * Return the members that lack a working link to or from joiner @index. If the joiner were
- * admitted, the node at one end of the broken link would be fenced, and would be fenced again after
- * every reboot.
+ * Return the members that lack a working link to or from joiner @index. Such a joiner should not be
+ * admitted, because the node at one end of the broken link would be fenced, and would be fenced
+ * again after every reboot.
  *
- * Return the empty set if the cluster has no quorum, because the cluster then needs the joiner's
- * vote. Also return the empty set while a previous incarnation of the joiner is in the view,
- * because the members' reachability reports refer to that incarnation.
+ * The check is skipped, and the result is empty, in two cases:
+ * - The cluster has no quorum, and so needs the joiner's vote.
+ * - A previous incarnation of the joiner is still in the view, so the members' reachability reports
+ *   refer to that incarnation and not to the joiner.
  */
 static cman_set members_without_link_to_joiner(const struct cman_sm *sm, u32 index)
 {

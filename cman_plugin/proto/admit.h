@@ -6,9 +6,10 @@
 #include "state.h"
 
 /*
- * These functions return subsets of the joiners that are still sending JOINs. In order: the joiners
- * that have answered any challenge from this node; those that have answered this node's latest
- * challenge; and those whose latest answer went to this node, not to another coordinator.
+ * The next three functions consider only joiners that are still sending JOINs. They return:
+ * - the joiners that have answered any challenge from this node;
+ * - the joiners that have answered this node's latest challenge;
+ * - the joiners whose latest answer went to this node, and not to another coordinator.
  */
 cman_set cman_joiners_answered_any_challenge(const struct cman_sm *sm);
 cman_set cman_joiners_answered_last_challenge(const struct cman_sm *sm);

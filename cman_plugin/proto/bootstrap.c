@@ -49,9 +49,11 @@ static bool bootstrap_try_accept(struct cman_sm *sm, const struct cman_form_ball
 }
 
 /*
- * Return true if node @index is this node, or is a live peer with matching options that is looking
- * for a cluster. Return false for a peer that cannot receive our heartbeats, because the other
- * nodes might wait in vain for that peer to propose a view.
+ * Return true if node @index is looking for a cluster and could form one with this node.
+ *
+ * The local node always qualifies. A peer qualifies if it is alive, has matching options and
+ * receives our heartbeats. Without the last condition, the other nodes might wait in vain for that
+ * peer to propose a view.
  */
 static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
@@ -176,11 +178,15 @@ static bool wait_reason_has_timeout(const struct cman_sm *sm, enum cman_form_wai
 }
 
 /*
- * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
- * majority first waits up to join_wait for nodes that boot late, or indefinitely if
- * must_wait_for_all_nodes() applies. Return false if this node is not eligible for membership. Also
- * return false while a node that is not in our nodelist sends heartbeats, because such a node
- * cannot be listed in the first view and so would not be fenced (safety.rst, P9).
+ * Decide whether the nodes in @set may form a cluster now.
+ *
+ * Return true if may_form_without_waiting() holds, or if a majority has waited join_wait for the
+ * absent nodes. The wait keeps nodes that boot late from being fenced. It has no time limit if
+ * must_wait_for_all_nodes() applies.
+ *
+ * In any case, no cluster may form if this node is not eligible for membership, or while a node
+ * that is not in our nodelist sends heartbeats. The first view cannot list such a node, so the node
+ * would never be fenced (safety.rst, P9).
  */
 static bool bootstrap_may_form_cluster(const struct cman_sm *sm, cman_set set)
 {
@@ -474,9 +480,10 @@ static void update_condition_start_time(u64 *since_ms, bool cond, u64 now)
 }
 
 /*
- * Return how long to look for an existing cluster before forming a new one. If all configured nodes
- * are in @found, they are all still looking, so no cluster exists and one failure detection time is
- * enough. That shorter wait is still needed to detect duplicate node IDs (safety.rst, S5).
+ * Return how long to look for an existing cluster before forming a new one. @found is the set of
+ * nodes that are also looking. If @found contains all configured nodes, no cluster can exist, and
+ * the wait is shortened to one failure detection time. That much time is still needed to detect
+ * duplicate node IDs (safety.rst, S5).
  */
 static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {

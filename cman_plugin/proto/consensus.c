@@ -89,11 +89,13 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 }
 
 /*
- * Return true if @value may be delivered without waiting for a DECIDE. That is the case if
- * early_delivery is set, @value is a batch, and this node and node @index together are a majority.
- * One of the two nodes is the proposer, which has already accepted the batch, so the batch is
- * decided as soon as the second node accepts it. Early delivery is disabled once an acceptor has
- * been fenced or has restarted, because only the proposer can then evaluate the quorum.
+ * Return true if @value may be delivered without waiting for a DECIDE (early delivery). All of the
+ * following must hold:
+ * - early_delivery is set, and @value is a batch.
+ * - This node and node @index together are a majority. One of the two is the proposer, which has
+ *   already accepted the batch, so the batch is decided as soon as the other node accepts it.
+ * - No acceptor has been fenced or has restarted. Otherwise, only the proposer can evaluate the
+ *   quorum.
  */
 static bool can_skip_decide_msg_for_node(const struct cman_sm *sm, u32 index, const u8 *value)
 {
@@ -375,10 +377,12 @@ void cman_consensus_view_changed(struct cman_sm *sm)
 }
 
 /*
- * Return true if the two nodes of a two_node cluster have storage-fenced each other and both are
- * still running, in which case neither may continue. Each node has then decided a view without the
- * other, so the peer is not in our view but has our generation number. The age of the packet does
- * not matter: the peer could decide that view only after fencing this node.
+ * Detect that the two nodes of a two_node cluster have storage-fenced each other and are both still
+ * running. Neither node may continue in that case.
+ *
+ * Return true if the peer is not in our view but has our generation number, which shows that each
+ * node has decided a view without the other. Even an old packet is proof, because the peer could
+ * decide its view only after fencing this node.
  */
 static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
@@ -462,9 +466,10 @@ static bool incarnation_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnatio
  * it comes from a member. A new view (in sm->next) is consistent if it lists every current member
  * as remaining or departed.
  *
- * If all nodes that learned a view are fenced or restarted, the survivors decide another view with
- * the same generation. Decisions made in the abandoned view are then invalid. This function rejects
- * such decisions if they still arrive, in a replayed packet or from a storage-fenced node.
+ * This check rejects decisions that were made in an abandoned view. A view is abandoned if all
+ * nodes that learned it are fenced or restarted. The survivors then decide another view with the
+ * same generation, so the generation cannot tell the two apart. Decisions from the abandoned view
+ * can still arrive in a replayed packet or from a storage-fenced node.
  */
 static bool decision_is_valid_for_view(struct cman_sm *sm, const struct cman_from *from,
 				       const struct cman_msg *msg)

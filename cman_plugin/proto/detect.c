@@ -659,11 +659,14 @@ static bool any_failure_is_older_than(const struct cman_sm *sm, cman_set set, u6
 }
 
 /*
- * Return the failed members to remove now. All dead members are removed together, one heartbeat
- * interval after the first one was declared dead. Evictions wait longer, because a broken link may
- * recover or turn out to be a node failure. The delay after regaining quorum (QUORUM_HOLDOFF_MS)
- * applies only while a majority is reachable. A minority needs no such delay, because it cannot
- * remove a silent member until that member has been fenced or has restarted.
+ * Return the failed members to remove now.
+ *
+ * All dead members are removed together, one heartbeat interval after the first one was declared
+ * dead. Evictions wait longer, because a broken link may recover or turn out to be a node failure.
+ *
+ * While a majority is reachable, no member is removed for QUORUM_HOLDOFF_MS after quorum was
+ * regained. A minority needs no such delay, because it cannot remove a silent member until that
+ * member has been fenced or has restarted.
  */
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {

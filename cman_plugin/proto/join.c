@@ -22,11 +22,13 @@ static void join_start(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the nodes that keep this node from joining because they may be running a second cluster:
- * the nodes that were missing when quorum was forced (outdated nodes). That cluster would fence the
- * nodes of our cluster one at a time, until only the second cluster is left. A fenced node must
- * therefore not rejoin our cluster after its reboot. Otherwise both clusters would keep running,
- * and both would write to the shared storage (safety.rst, T5).
+ * Return the nodes that keep this node from joining because they may be running a second cluster.
+ * These are the outdated nodes, which were missing when quorum was forced.
+ *
+ * If a second cluster exists, it fences the nodes of our cluster one at a time. Keeping each fenced
+ * node from rejoining after its reboot ensures that our cluster shrinks until only the second
+ * cluster is left. Otherwise both clusters would keep running, and both would write to the shared
+ * storage (safety.rst, T5).
  */
 cman_set cman_nodes_blocking_join(const struct cman_sm *sm)
 {

@@ -142,9 +142,11 @@ u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the members that have been silent for the failure detection time, and so must not be the
- * coordinator. Return the empty set unless config.hold_ms extends the heartbeat timeout. Without
- * that extension, normal failure detection already excludes silent members.
+ * Return the members that must not be the coordinator because they have been silent for the failure
+ * detection time.
+ *
+ * This check is needed only if config.hold_ms extends the heartbeat timeout. Otherwise, normal
+ * failure detection already excludes silent members, and the result is empty.
  */
 static cman_set silent_members(const struct cman_sm *sm)
 {

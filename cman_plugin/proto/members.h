@@ -35,10 +35,11 @@ static inline bool cman_self_is_removed(const struct cman_sm *sm)
 }
 
 /*
- * Return true if this node has been notified of its removal from the cluster, and our entry in the
- * local nodelist does not record that removal yet (safety.rst, T3). Compare the notice's version
- * with the removal version in that entry, not with the version of the nodelist, which jumps ahead
- * when a nodelist is forced.
+ * Return true if this node has received a removal notice that the local nodelist does not reflect
+ * yet (safety.rst, T3).
+ *
+ * The notice's version is compared with the removal version in this node's nodelist entry. The
+ * version of the nodelist itself is unsuitable, because it jumps ahead when a nodelist is forced.
  */
 static inline bool cman_has_removal_notice(const struct cman_sm *sm)
 {

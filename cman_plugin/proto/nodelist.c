@@ -6,7 +6,8 @@
 /* In an encoded node, one byte holds both the node's state and the flags for optional fields. */
 #define STATE_MASK		0x07
 #define IS_OUTDATED		0x08
-#define HAS_LINK(link)		(0x08 << (link))	/* for links 1 to 3 */
+/* The flag that indicates an address for @link, which must be 1, 2 or 3. */
+#define HAS_LINK(link)		(0x08 << (link))
 #define HAS_REMOVAL_NOTICE	0x80
 
 static const u8 ipv4_mapped_prefix[12] = { [10] = 0xff, [11] = 0xff };
@@ -469,9 +470,9 @@ bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie
 }
 
 /*
- * Always apply the tie-breaker rule, because the nodes in @set might have enabled it even if this
- * node has not. If a joint nodelist was in use before quorum was forced, those nodes might be using
- * either the old or the new votes, so assume that @set has a majority.
+ * When in doubt, assume that @set had a majority. So apply the tie-breaker rule, which the nodes in
+ * @set might have enabled even if this node has not. Also return true if the earlier nodelist was
+ * joint (has an odd version), because those nodes might be using either its old or its new votes.
  */
 bool cman_had_majority_before_forced_quorum(const struct cman_nodelist *nodes, cman_set set)
 {

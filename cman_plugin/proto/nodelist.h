@@ -31,7 +31,8 @@ enum cman_node_state {
 	CMAN_NODE_ACTIVE,
 	/* the node cannot vote or join, but can still be fenced (safety.rst, T3) */
 	CMAN_NODE_REMOVED,
-	CMAN_NODE_TOMBSTONE,	/* the node was deleted; the entry only reserves its index */
+	/* The node was deleted. Its entry remains only so that the index is not reused. */
+	CMAN_NODE_TOMBSTONE,
 };
 
 /*
@@ -40,25 +41,35 @@ enum cman_node_state {
  * so the MAC is computed at deletion and kept in the nodelist.
  */
 struct cman_removal_notice {
-	u64 version;		/* nodelist version that removed the node, or 0 */
+	/* The nodelist version that removed the node, or 0 if there is no notice. */
+	u64 version;
 	u64 proof;
 };
 
 struct cman_node {
 	u32 nodeid;
 	u32 votes;
-	u32 old_votes;		/* in a joint nodelist, the votes before the change; otherwise 0 */
-	u32 base_votes;		/* if any node is @outdated: votes before quorum was forced */
+	/* The node's votes before the current change. This is 0 unless the nodelist is joint. */
+	u32 old_votes;
+	/* The node's votes before quorum was forced. Valid only while some node is @outdated. */
+	u32 base_votes;
 	u8 state;
-	u8 old_state;		/* in a joint nodelist, the state before the change; otherwise 0 */
+	/* The node's state before the current change. This is 0 unless the nodelist is joint. */
+	u8 old_state;
 	/*
 	 * The node was missing when quorum was forced, and may still use the earlier nodelist
 	 * (safety.rst, T5).
 	 */
 	bool outdated;
-	/* indexed by link; all links use the same port, and an unused link has port 0 */
+	/*
+	 * The node's address on each link. All links use the same port. Port 0 marks an unused
+	 * link.
+	 */
 	struct cman_endpoint addr[VCS_LINKS_MAX];
-	struct cman_removal_notice notice;	/* set on deletion; kept if the node is re-added */
+	/*
+	 * The notice is created when the node is deleted, and is kept if the node is added again.
+	 */
+	struct cman_removal_notice notice;
 };
 
 /**

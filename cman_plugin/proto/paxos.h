@@ -33,8 +33,10 @@ enum cman_leader_phase {
 };
 
 struct cman_acceptor {
-	u64 promised;		/* highest ballot promised; reject lower ones (safety.rst, P1) */
-	u64 ballot;		/* ballot of the accepted @value; 0 if none */
+	/* The highest ballot promised. Lower ballots are rejected (safety.rst, P1). */
+	u64 promised;
+	/* The ballot under which @value was accepted, or 0 if no value has been accepted. */
+	u64 ballot;
 	u32 len;
 	u8 value[CMAN_VALUE_MAX];
 };
@@ -44,9 +46,13 @@ struct cman_leader {
 	bool proposing;		/* @value has been proposed and is not decided yet */
 	u64 ballot;
 	cman_set answered;	/* acceptors that replied in the current phase */
-	/* highest accepted ballot in any PROMISE (safety.rst, P4) */
+	/*
+	 * The highest ballot under which any promising acceptor has accepted a value (safety.rst,
+	 * P4).
+	 */
 	u64 best;
-	u64 decided;		/* last slot decided under @ballot; 0 if none */
+	/* The last slot that was decided under @ballot, or 0 if there is none. */
+	u64 decided;
 	u32 ballot_nr;		/* highest ballot number seen */
 	u32 len;
 	u8 value[CMAN_VALUE_MAX];
@@ -61,7 +67,8 @@ struct cman_decision {
 
 struct cman_paxos {
 	u32 self;		/* index of the local node */
-	u32 nodeid;		/* local node ID; forms the low 32 bits of our ballots */
+	/* The local node ID, which forms the low 32 bits of this node's ballots. */
+	u32 nodeid;
 	u64 slot;		/* last decided slot */
 	struct cman_acceptor acceptor;
 	struct cman_leader leader;

@@ -359,9 +359,11 @@ const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
 }
 
 /*
- * Rate limit the nodelists that are sent in reply to HELLOs. Return true if a nodelist may be sent
- * to node @index now. The limit applies only to deleted nodes, because an attacker can make a
- * deleted node send HELLOs arbitrarily often.
+ * Rate limit the nodelists that are sent in reply to HELLOs. A deleted node gets at most one
+ * nodelist per heartbeat interval, because an attacker can make such a node send HELLOs arbitrarily
+ * often. Other nodes are not limited.
+ *
+ * Return true if a nodelist may be sent to node @index now.
  */
 static bool reply_ratelimit_try_acquire(struct cman_sm *sm, u32 index)
 {

@@ -89,10 +89,12 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
 }
 
 /*
- * Add the @silent acceptors that were fenced or have restarted to recover.ended. Return the nodes
- * that need a new join challenge: all nodes if an acceptor was added, otherwise none. The added
- * acceptor may have admitted other nodes to a view that this node has not seen. Every non-member
- * must therefore prove again that it is not in such a view, or else must be fenced again.
+ * Add the @silent acceptors that were fenced or have restarted to recover.ended.
+ *
+ * Return the nodes that need a new join challenge: all nodes if an acceptor was added, otherwise
+ * none. The added acceptor may have admitted other nodes to a view that this node has not seen.
+ * Every non-member must therefore answer a new challenge, to prove that it is not in such a view,
+ * or else be fenced again.
  */
 static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 {
@@ -158,9 +160,9 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
 }
 
 /*
- * Return true if pre-quorum fencing may start. With two_node, it starts immediately, because the
- * peer may be racing to fence this node. Without two_node, wait first, so that rebooting nodes can
- * return without being fenced.
+ * Return true if pre-quorum fencing may start. Normally, it starts two failure detection times
+ * after the majority was lost, so that rebooting nodes can return without being fenced. With
+ * two_node, it starts immediately, because the peer may be racing to fence this node.
  */
 static bool may_start_prequorum_fencing(const struct cman_sm *sm)
 {

@@ -26,9 +26,15 @@ struct cman_sender {
 	u64 top;		/* highest sequence number seen */
 	/* bit n is set if sequence number @top - n was seen */
 	u64 seen[CMAN_REPLAY_BITS / 64];
-	u64 latest_seq;		/* newest HELLO, REFUSED, EVICTED or probe reply */
-	u64 join_seq;		/* newest JOIN or probe reply */
-	u32 clock_offset_ms;	/* minimum of (receive time - send time) over all packets */
+	/* Sequence number of the newest HELLO, REFUSED, EVICTED or probe reply. */
+	u64 latest_seq;
+	/* Sequence number of the newest JOIN or probe reply. */
+	u64 join_seq;
+	/*
+	 * Estimated offset between our clock and the sender's: the smallest observed difference
+	 * between a packet's receive time and its send time.
+	 */
+	u32 clock_offset_ms;
 	u64 verified_ms;	/* time of the first probe reply */
 	u64 last_rx_ms;
 };

@@ -103,11 +103,12 @@ static void sm_request_nodelist_store(struct cman_sm *sm)
 }
 
 /*
- * Adopt a nodelist that did not arrive in a view. Return the nodes that the nodelist newly excludes
- * from membership; if the nodelist is forced, those nodes are assumed to be powered off. The
- * nodelist is stored immediately only if it is forced or removes this node (safety.rst, T3). Any
- * other nodelist is stored with this node's first view, so that only decided nodelists reach the
- * disk.
+ * Adopt a nodelist that did not arrive in a view. Store it on disk immediately if it is forced or
+ * removes this node (safety.rst, T3). Any other nodelist is stored with this node's first view, so
+ * that only decided nodelists reach the disk.
+ *
+ * Return the nodes that the nodelist newly excludes from membership. If the nodelist is forced,
+ * those nodes are assumed to be powered off.
  */
 static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
@@ -126,10 +127,10 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	cman_recover_exclude_acceptors(sm, ended);
 	cman_consensus_exclude_acceptors(sm, ended);
 	/*
-	 * Determine whether this incarnation was running when quorum was forced. Adopting the
-	 * forced nodelist is no proof, because a rebooted node adopts it too. So also require that
-	 * this node saw some peer before that peer adopted the forced nodelist. The peer must be
-	 * one that was present when quorum was forced.
+	 * Determine whether this incarnation was running when quorum was forced. Having the forced
+	 * nodelist is no proof, because a rebooted node adopts it too. The proof is a HELLO that
+	 * still showed the earlier nodelist, received from a peer that was present when quorum was
+	 * forced.
 	 */
 	if (nodes->forced)
 		sm->join.survivor = !nodes->node[sm->self].outdated &&

@@ -32,7 +32,8 @@ struct cman_status {
 	bool quorate;
 	bool leading;		/* this node is the established Paxos leader */
 	bool leaving;
-	u32 coordinator;	/* node ID of the coordinator; 0 if none */
+	/* The coordinator's node ID, or 0 if there is no coordinator. */
+	u32 coordinator;
 	struct vcs_uuid uuid;
 	u64 generation;
 	u64 slot;		/* last decided slot */

@@ -52,7 +52,7 @@ struct cman_track {
 struct cman_peer {
 	struct cman_track member;	/* the peer's incarnation that is in the view */
 	struct cman_track other;	/* the peer's latest incarnation outside the view */
-	/* time of the last HELLO from the incarnation that @other tracked before the current one */
+	/* Time of the last HELLO from the incarnation that preceded @other. */
 	u64 prev_other_rx_ms;
 	u64 failed_since_ms;	/* when the member was declared dead or chosen for eviction */
 	bool failure_logged;
@@ -66,9 +66,11 @@ struct cman_peer {
  * but is either missing from the local nodelist or has an incompatible nodelist.
  */
 struct cman_unknown_nodes {
-	u32 members[CMAN_NODES_MAX];	/* IDs of unknown nodes that are in some cluster */
+	/* IDs of the unknown nodes that are members of some cluster. */
+	u32 members[CMAN_NODES_MAX];
 	u32 nr_members;
-	u32 discovering;		/* ID of the last unknown non-member seen, or 0 */
+	/* ID of the most recently seen unknown node that is not in any cluster, or 0. */
+	u32 discovering;
 	u64 discovering_ms;
 	/* time of the last HELLO from a node that is not in our nodelist */
 	u64 unlisted_ms;
@@ -84,7 +86,7 @@ struct cman_detect {
 	cman_set dead;		/* members that most other members cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
 	u64 starved_ms;		/* when the local heartbeat timer last ran late */
-	/* when quorum was last regained or, if later, when a member in @missed last returned */
+	/* When quorum was last regained. Updated whenever a member in @missed returns. */
 	u64 regained_ms;
 	u64 outage_start_ms;	/* start of the latest loss of quorum */
 	u32 grace_ms;		/* length of the grace period, which starts at @regained_ms */
@@ -106,13 +108,19 @@ struct cman_joiner {
 	bool fresh;		/* the joiner has responded to the latest challenge (@nonce) */
 	u32 nr_responses;	/* response count that the joiner reported in its last JOIN */
 	bool bound;		/* the joiner's latest response went to this coordinator */
-	u32 lost;		/* times the joiner switched coordinators; scales the backoff */
+	/*
+	 * How often the joiner has switched to another coordinator. A higher count lengthens the
+	 * delay before the next challenge.
+	 */
+	u32 lost;
 	u64 wait_ms;		/* earliest time for the next challenge */
 
-	u64 admit_cookie;	/* ID of the pending vcs_may_join() query; 0 if none */
+	/* ID of the pending vcs_may_join() query, or 0 if no query is pending. */
+	u64 admit_cookie;
 	bool admitted;		/* the core allows this node to join */
 	bool blocked;		/* the core does not allow this node to join yet */
-	bool prev_fenced;	/* the join query told the core that old incarnations are fenced */
+	/* True if the admission query stated that the joiner's previous incarnations are fenced. */
+	bool prev_fenced;
 	u64 admit_ms;		/* when the core replied to the admission query */
 	u64 next_query_ms;	/* earliest time for the next admission query */
 	u64 query_slot;		/* paxos.slot at the time of the admission query */
@@ -125,23 +133,26 @@ struct cman_joiner {
 struct cman_admit {
 	struct cman_joiner joiners[CMAN_NODES_MAX];
 	/*
-	 * The sender of the JOIN being handled, if another coordinator may have admitted it;
-	 * otherwise empty.
+	 * Contains the sender of the current JOIN if another coordinator may have admitted that
+	 * sender. Otherwise, the set is empty.
 	 */
 	cman_set unbound;
 };
 
 /* A fence requested without quorum. Its target stays in the view until the fence has succeeded. */
 struct cman_prequorum_fence {
-	u64 incarnation;	/* incarnation to fence; 0 means all previous incarnations */
-	u64 cookie;		/* cookie of the pending request; 0 if none */
+	/* The incarnation to fence, or 0 to fence all previous incarnations of the node. */
+	u64 incarnation;
+	/* The cookie of the pending fence request, or 0 if no request is pending. */
+	u64 cookie;
 	u64 retry_ms;
 	bool covers_all;	/* the fence covers all incarnations of the target */
 };
 
 /* State for recovery from the loss of a majority; see also struct cman_vote_count. */
 struct cman_recover {
-	u64 lost_since_ms;	/* when the majority was lost; 0 while there is a majority */
+	/* When the majority was lost, or 0 while this node is part of a majority. */
+	u64 lost_since_ms;
 	cman_set ended;		/* unreachable members that were fenced or have restarted */
 	u64 ended_ms;		/* when a node was last added to @ended */
 	/* nodes that have stayed present since the fences in @fenced_all were requested */
@@ -152,7 +163,8 @@ struct cman_recover {
 };
 
 struct cman_consensus {
-	u64 not_before_ms;	/* end of the backoff after losing to a higher ballot */
+	/* No new ballot starts before this time, after another node's higher ballot has won. */
+	u64 not_before_ms;
 	u64 started_ms;		/* when the current ballot or proposal started */
 	/* members listed as fenced or restarted in proposals that we accepted */
 	cman_set ended;
@@ -207,7 +219,11 @@ struct cman_joining {
 	u64 discovery_start_ms;
 	u64 cluster_rx_ms;	/* time of the last HELLO from a member of any cluster */
 	u64 since_ms;		/* when the current join attempt started */
-	bool no_reply;		/* our JOINs went unanswered, which allows forming a new cluster */
+	/*
+	 * True if a cluster exists but did not answer our JOINs. This node may then form a new
+	 * cluster.
+	 */
+	bool no_reply;
 	cman_set met;		/* peers whose HELLO showed a nodelist no newer than ours */
 	bool survivor;		/* this incarnation was running when quorum was forced */
 	u64 bound;		/* nonce of the last challenge that this node responded to, or 0 */
@@ -239,19 +255,29 @@ struct cman_bootstrap {
 	struct vcs_join_info join_info[CMAN_NODES_MAX];
 	u64 incarnation[CMAN_NODES_MAX];
 	cman_set powered_off;			/* nodes manually confirmed as powered off */
-	u64 majority_ms;			/* when a majority became present, or 0 */
-	u64 all_ms;				/* when all nodes became present, or 0 */
+	/* When a majority of the nodes became present, or 0 while there is no majority. */
+	u64 majority_ms;
+	/* Since when the cluster could form without waiting for more nodes, or 0 if it cannot. */
+	u64 all_ms;
 	struct cman_wait_status reported;	/* wait reason last reported to the core */
 	u64 reported_ms;
 };
 
 struct cman_reconfig {
-	u64 stored;		/* 1 + version of the nodelist on disk; 0 if unknown */
+	/*
+	 * The version of the nodelist on disk, plus 1. The value 0 means that the version is
+	 * unknown.
+	 */
+	u64 stored;
 	u64 removed_in;		/* highest nodelist version in any removal notice received */
 	/* deleted nodes to which we have sent our nodelist since @answered_ms */
 	cman_set answered;
 	u64 answered_ms;	/* start of the rate limit interval for @answered */
-	struct cman_nodelist requested;	/* on the coordinator: the pending joint nodelist */
+	/*
+	 * The requested joint nodelist that the coordinator has yet to propose. Unused on other
+	 * nodes.
+	 */
+	struct cman_nodelist requested;
 	u64 until_ms;		/* when @requested expires */
 	struct cman_nodelist scratch;
 };
@@ -275,10 +301,12 @@ struct cman_sm {
 	struct cman_actions *out;
 
 	enum cman_role role;
-	u32 last_progress_age_ms;	/* progress_age_ms of the last CMAN_EV_TICK */
+	/* The host's stall time, as reported by the last CMAN_EV_TICK (tick.progress_age_ms). */
+	u32 last_progress_age_ms;
 	/* the part of @last_progress_age_ms during which the whole host was paused */
 	u32 paused_ms;
-	u64 progress_age_ms;		/* time since processes last ran, minus @paused_ms */
+	/* How long the host has not run any process, not counting @paused_ms. */
+	u64 progress_age_ms;
 	u64 cookie;			/* last ID issued for a fence request or join query */
 	u64 learn_request_ms;		/* when this node last requested missed decisions */
 

@@ -33,7 +33,8 @@ void cman_format_node_refs(const struct cman_config *config, cman_set set, char 
 struct cman_repeat {
 	struct cman_action line;	/* the log entry being counted */
 	u64 last_rx_ms;			/* time of the last occurrence */
-	u32 count;			/* 0 if unused */
+	/* The number of occurrences, or 0 if this counter is unused. */
+	u32 count;
 };
 
 struct cman_repeats {

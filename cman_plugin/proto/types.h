@@ -197,7 +197,8 @@ enum cman_quorum_reason {
 	CMAN_Q_OK,
 	CMAN_Q_VOTES,		/* too few votes */
 	CMAN_Q_BEHIND,		/* a peer has a newer view */
-	CMAN_Q_WAIT_FENCE,	/* two_node: the peer is silent and not yet fenced */
+	/* In a two_node cluster, the peer is silent and has not been fenced yet. */
+	CMAN_Q_WAIT_FENCE,
 };
 
 /* Why a node is not yet a member of a cluster. */
@@ -205,7 +206,8 @@ enum cman_form_wait {
 	CMAN_FORM_VOTES,	/* a majority of the votes is required */
 	CMAN_FORM_ALL,		/* all nodes are required */
 	CMAN_FORM_LATE,		/* waiting up to join_wait for absent nodes */
-	CMAN_FORM_SINGLE_NODE,	/* no peers are configured; join_wait has not expired yet */
+	/* The nodelist has only this node, and join_wait has not expired yet. */
+	CMAN_FORM_SINGLE_NODE,
 	CMAN_FORM_DUPLICATE,	/* another running host uses our node ID */
 	CMAN_FORM_PARTITIONED,	/* all nodes are present, but some cannot reach each other */
 	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
@@ -218,9 +220,13 @@ enum cman_form_wait {
 
 struct cman_wait_status {
 	enum cman_form_wait reason;
-	/* nodes being waited for; with CMAN_FORM_JOINING, the member that this node discovered */
+	/*
+	 * The nodes that this node is waiting for. If the reason is CMAN_FORM_JOINING, the set
+	 * instead contains the cluster member that this node has discovered.
+	 */
 	cman_set missing;
-	u32 unknown_nodeid;	/* valid only with CMAN_FORM_UNKNOWN_NODE */
+	/* ID of the unknown node. Valid only if the reason is CMAN_FORM_UNKNOWN_NODE. */
+	u32 unknown_nodeid;
 	u32 left_ms;		/* remaining wait time, if the wait has a timeout */
 };
 
@@ -338,14 +344,16 @@ struct cman_action {
 			u64 generation;
 			u32 have;
 			u32 need;
-			u32 nodeid;	/* for CMAN_Q_WAIT_FENCE: the peer to be fenced */
+			/* ID of the peer that must be fenced. Valid only with CMAN_Q_WAIT_FENCE. */
+			u32 nodeid;
 			cman_set silent;	/* unreachable members */
 		} quorate;
 		struct {
 			u32 nodeid;
 			u64 incarnation;
 			u64 cookie;
-			u32 delay_ms;	/* two_node: time to wait before fencing */
+			/* How long to wait before fencing. Used only in a two_node cluster. */
+			u32 delay_ms;
 		} fence;
 		struct {
 			u32 nodeid;
@@ -365,7 +373,8 @@ struct cman_action {
 		struct {
 			enum cman_option option;
 			u32 by;		/* ID of the refusing node */
-			u64 timing;	/* packed heartbeat options of node @by */
+			/* The heartbeat options of node @by, from cman_pack_heartbeat_options(). */
+			u64 timing;
 		} refused;
 		struct cman_wait_status wait;
 		struct {

@@ -38,8 +38,9 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 }
 
 /*
- * True if the core has permitted a present, eligible joiner to join. No batch may be proposed until
- * the joiner is in a view, because any decision invalidates that permission (safety.rst, P6).
+ * Return true if the core has permitted a joiner to join, and that joiner is present and eligible.
+ * No batch may be proposed until the joiner is in a view, because any Paxos decision would
+ * invalidate the permission (safety.rst, P6).
  */
 static bool has_admitted_joiner(const struct cman_sm *sm)
 {
@@ -68,9 +69,11 @@ static cman_set members_replaced_by_restart(const struct cman_sm *sm)
 }
 
 /*
- * Return the failed members that have restarted and whose old incarnation may soon turn out to need
- * no fence. Removing such a member now would cause a running node to be fenced, so the removal is
- * delayed by one failure detection time.
+ * Return the failed members whose removal must wait because they have restarted.
+ *
+ * The old incarnation of such a member may soon turn out to need no fence, whereas removing the
+ * member now would get the running node fenced. The removal waits for at most one failure detection
+ * time.
  */
 static cman_set members_with_removal_delayed(const struct cman_sm *sm)
 {

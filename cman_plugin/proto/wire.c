@@ -22,7 +22,8 @@ enum msg_field {
 	F_HELLO		= 1 << 11,
 	F_JOIN_INFO	= 1 << 12,
 	F_ENDED		= 1 << 13,
-	F_VALUE		= 1 << 14,	/* always the last field; may be empty in a PROMISE */
+	/* The value is always the last field. In a PROMISE, it may be empty. */
+	F_VALUE		= 1 << 14,
 	F_DECIDED	= 1 << 15,
 };
 

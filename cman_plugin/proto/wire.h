@@ -263,10 +263,12 @@ bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *bu
 
 /* A partially received message. */
 struct cman_frag_buf {
-	u64 incarnation;	/* the sender's incarnation; 0 if unused */
+	/* The sender's incarnation, or 0 if this buffer is unused. */
+	u64 incarnation;
 	u64 first;		/* sequence number of the first fragment */
 	u32 received;		/* bitmap of the fragments received */
-	size_t len;		/* total length; 0 until the last fragment arrives */
+	/* Total length of the message. This is 0 until the last fragment has arrived. */
+	size_t len;
 	u8 data[CMAN_MSG_MAX];
 };
 
