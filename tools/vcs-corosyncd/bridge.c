@@ -33,7 +33,7 @@ void node_schedule_bridge_reconnect(struct node *node, const char *what)
 
 /*
  * Return true if @ret, the result of a bridge call, shows that the cluster no longer exists in the
- * kernel. After any other error, the daemon must stay in the CPG group.
+ * kernel. That is the only error after which the daemon may leave the CPG group.
  */
 static bool cluster_is_gone(const struct node *node, int ret)
 {
@@ -159,8 +159,8 @@ void node_publish_view(struct node *node, const struct cman_view *from)
 }
 
 /*
- * If this node sent the message (@from), remove the matching submit request, which is the oldest,
- * and return its sequence number. Otherwise return 0.
+ * Remove the oldest submit request if the message's sender, @from, is this node. Returns the
+ * sequence number of that request, or 0 for a message from another node.
  */
 static u64 dequeue_submit_if_own_msg(struct node *node, u32 from)
 {
@@ -320,7 +320,7 @@ static void ask_kernel_if_node_may_join(struct node *node, const struct cman_act
 	int ret = vcs_bridge_may_join(node->bridge, action->query_admit.nodeid,
 				      action->query_admit.prev_fenced);
 
-	/* -EBUSY and -ESHUTDOWN (this node is leaving) only mean that admission is refused. */
+	/* These two errors only deny the join: -EBUSY, and -ESHUTDOWN if this node is leaving. */
 	if (ret && ret != -EBUSY && ret != -ESHUTDOWN) {
 		node_check_bridge_result(node, ret, "MAY_JOIN");
 		return;

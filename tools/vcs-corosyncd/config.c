@@ -24,9 +24,7 @@ void config_set_protocol_params(struct cman_config *config, u32 grace_ms)
 {
 	config->heartbeat_ms = HEARTBEAT_MS;
 	config->dead_threshold = DEAD_THRESHOLD;
-	/*
-	 * A stalled daemon stops sending heartbeats, so the stall timeout is the failure timeout.
-	 */
+	/* Use the failure timeout as the stall timeout: a stalled daemon sends no heartbeats. */
 	config->stall_ms = HEARTBEAT_MS * DEAD_THRESHOLD;
 	config->formation_wait_ms = HEARTBEAT_MS * (DEAD_THRESHOLD + 5);
 	config->hold_ms = BRIDGE_DEADLINE_MS + grace_ms + STOP_MARGIN_MS;

@@ -20,7 +20,8 @@ struct corosync {
 	bool error_logged;
 
 	cpg_handle_t cpg;
-	int cpg_fd;		/* -1 while disconnected */
+	/* This descriptor is -1 while the daemon is disconnected from corosync. */
+	int cpg_fd;
 	bool joined;		/* the daemon is in the CPG group */
 	bool has_left;		/* @cpg has left the group and cannot rejoin */
 	quorum_handle_t quorum;

@@ -33,7 +33,10 @@ bool frame_decode(struct frame *frame, const u8 *buf, size_t len)
 	return good && !r.error && r.len && r.len <= CMAN_MSG_MAX && frame->incarnation;
 }
 
-/* At config_version 0, nodelist_digest already includes @grace_ms, so do not add it again. */
+/*
+ * The digest must include @grace_ms exactly once. At config_version 0, nodelist_digest already
+ * includes it.
+ */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms)
 {
 	return config->nodes.version ? config->nodes.origin + grace_ms : config->nodelist_digest;

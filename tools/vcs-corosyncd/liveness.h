@@ -12,7 +12,8 @@
 
 /* Why a daemon left the CPG group. */
 enum ring_leave_reason {
-	RING_PROC_DOWN,		/* the daemon has died, but its node is still in the ring */
+	/* The daemon has died, but its node is still in the ring. */
+	RING_PROC_DOWN,
 	RING_LEFT,		/* the daemon left because its node left the cluster */
 	RING_NODE_DOWN,
 };
@@ -37,11 +38,13 @@ cman_set nodes_lost_from_cpg(const struct cman_config *config, const u32 *member
  * queued for a long time, and are dropped.
  */
 struct loopback {
-	u64 sent;		/* local messages sent since the group was joined */
+	/* Number of messages that this node has sent since it joined the group. */
+	u64 sent;
 	u64 returned;
 	u64 barrier;		/* received messages are stale until @returned reaches this value */
 	u32 missed_ticks;	/* heartbeat intervals since a local message last came back */
-	u32 limit;		/* value of @missed_ticks that indicates a stall */
+	/* Corosync is considered stalled when @missed_ticks reaches this value. */
+	u32 limit;
 };
 
 /* Reset @lb. Call after joining the CPG group, with no message in flight. */
@@ -50,7 +53,7 @@ void loopback_init(struct loopback *lb, u32 limit);
 void loopback_set_barrier(struct loopback *lb);
 /* Count a looped-back message. Returns true if corosync was stalled and has now recovered. */
 bool loopback_record_receipt(struct loopback *lb);
-/* Call on every heartbeat. Returns true when a stall is first detected. */
+/* Check for a corosync stall on each heartbeat. Returns true when a stall is first detected. */
 bool loopback_tick(struct loopback *lb);
 bool loopback_is_stalled(const struct loopback *lb);
 bool loopback_is_past_barrier(const struct loopback *lb);

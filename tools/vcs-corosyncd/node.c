@@ -164,8 +164,8 @@ static void on_leave_request(struct vcs_bridge *bridge, uint64_t seq, enum vcs_u
 		return;
 	}
 	/*
-	 * If the peers could not be notified, do not reply to the kernel, which would interpret the
-	 * reply as a clean leave.
+	 * If the peers could not be notified of the leave, do not reply to the kernel. The kernel
+	 * would take the reply as confirmation of a clean leave.
 	 */
 	if (node_is_reconnecting_to_bridge(node) ||
 	    (node->phase == NODE_ENDED && node->generation &&

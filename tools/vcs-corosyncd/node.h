@@ -55,7 +55,8 @@ struct node_env {
 
 enum node_phase {
 	NODE_UNCLAIMED,
-	NODE_IDLE,		/* the daemon owns the bridge; the protocol has not started */
+	/* The daemon owns the bridge, but has not started the protocol yet. */
+	NODE_IDLE,
 	NODE_ACTIVE,
 	/* the node has left, was evicted or failed to join, and waits for the kernel to clean up */
 	NODE_ENDED,
@@ -89,7 +90,10 @@ struct nodelist_sync {
 		u64 until_ms;
 	} targets[CMAN_NODES_MAX];
 	cman_set quorate;	/* nodes whose last HELLO reported quorum */
-	/* the join fails if a nodelist mismatch lasts until this time; 0 if there is no mismatch */
+	/*
+	 * Deadline after which a persistent nodelist mismatch fails the join. The value is 0 while
+	 * there is no mismatch.
+	 */
 	u64 refuse_ms;
 };
 
@@ -106,25 +110,33 @@ struct node {
 	struct vcs_join_info join_info;
 	char options[VCS_OPTIONS_MAX + 1];
 	bool join_requested;
-	u64 leave_seq;		/* seq of the kernel's leave request, or 0 if none */
-	bool closing;		/* this node is leaving; the kernel takes no views or messages */
+	/* Sequence number of the kernel's leave request, or 0 if there is no such request. */
+	u64 leave_seq;
+	/* This node is leaving the cluster, so the kernel accepts no more views or messages. */
+	bool closing;
 
-	/* Local copy of the kernel's cluster state: current view, message position, suspension. */
+	/*
+	 * The next fields mirror the kernel's cluster state: the current view, the number of
+	 * messages delivered in that view, and whether the cluster is suspended.
+	 */
 	struct vcs_uuid uuid;
-	u64 generation;		/* 0 if there is no view */
+	/* Generation of the current view, or 0 before the first view. */
+	u64 generation;
 	u64 position;
 	bool suspended;
-	u64 suspended_until_ms;	/* the cluster is resumed by this time, even if inquorate */
+	/* Deadline for resuming a suspended cluster, even if quorum has not been regained. */
+	u64 suspended_until_ms;
 	u32 nr_missing_msgs;	/* decided messages that the kernel has not received */
 	bool missing_view;
 
-	/* Quorum according to the protocol and to corosync, and as reported to the kernel. */
+	/* The quorum state according to the cman protocol, and according to corosync. */
 	bool quorate;
 	bool corosync_quorate;
 	u64 last_loopback_ms;	/* when corosync last looped back one of our messages */
 	u64 may_fence_ms;	/* earliest time at which this node may fence */
 	bool reported_quorate;
-	u64 reported_generation;	/* view in which quorum was last reported, or 0 */
+	/* Generation of the view for which quorum was last reported to the kernel, or 0. */
+	u64 reported_generation;
 	char reason[VCS_REASON_MAX + 1];
 	char reported_reason[VCS_REASON_MAX + 1];
 

@@ -12,7 +12,10 @@
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
-/* How long a peer's corosync.conf digest stays valid; also the nodelist change retry interval. */
+/*
+ * Time for which a peer's corosync.conf digest stays valid. This is also the interval between
+ * attempts to change the nodelist.
+ */
 #define PERIOD_MS	1000
 #define RETRY_MS	1000
 /* How long a joining node waits for a usable nodelist before the join fails. */
@@ -73,7 +76,8 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	node_init_state_machine(node, config);
 	/*
 	 * The last write of the nodelist file may not have reached the disk, so do not claim that
-	 * the loaded version is stored. The value 1 means that config_version 0 is stored.
+	 * the loaded version is stored. The field holds the stored config_version plus one, so 1
+	 * claims only version 0.
 	 */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,
@@ -141,9 +145,11 @@ static void set_peer_quorate(struct node *node, u32 nodeid, bool quorate)
 }
 
 /*
- * Return true if this node may adopt the nodelist @nodes, received from node @nodeid. @nodes must
- * list this node. If the sender is inquorate, @nodes must also list every node in corosync.conf: a
- * cluster that forms with an outdated nodelist might never fence the nodes that the list omits.
+ * Return true if this node may adopt the nodelist @nodes, received from node @nodeid.
+ *
+ * @nodes must list this node. If the sender is inquorate, @nodes must also list every node in
+ * corosync.conf. Otherwise, a cluster could form with an outdated nodelist, and might never fence
+ * the nodes that the list omits.
  */
 static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
@@ -198,10 +204,11 @@ static void send_nodelist(struct node *node)
 }
 
 /*
- * Handle a packet from a node that has no stored nodelist and whose nodelist differs from ours.
- * Send that node the local nodelist if possible. Returns false if the packet must be dropped. It is
- * safe to ignore a sender that is not in our nodelist, because our heartbeats prevent the sender
- * from forming a cluster of its own (safety.rst, P9).
+ * Send the local nodelist, if possible, to a peer that has no stored nodelist and whose nodelist
+ * differs from ours. Returns false if the peer's packet must be dropped.
+ *
+ * It is safe to ignore a sender that is not in our nodelist, because our heartbeats prevent the
+ * sender from forming a cluster of its own (safety.rst, P9).
  */
 static bool offer_nodelist_to_new_node(struct node *node, u32 nodeid)
 {
@@ -243,8 +250,10 @@ static void fail_join_if_mismatch_persists(struct node *node, u32 nodeid)
 
 /*
  * Log that a peer has a different grace= value. Always returns false, so that the caller drops the
- * packet. If the packet were accepted, the protocol would consider the peer reachable, and Paxos
- * ballots would wait for that peer.
+ * packet.
+ *
+ * If the packet were accepted, the protocol would consider the peer reachable, and Paxos ballots
+ * would wait for that peer.
  */
 static bool reject_grace_period_mismatch(struct node *node, u32 nodeid)
 {

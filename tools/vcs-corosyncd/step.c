@@ -29,8 +29,10 @@ static bool loopback_timed_out(const struct node *node, u64 now)
 }
 
 /*
- * Return true if this node may be isolated: corosync is inquorate, stopped or stalled, or has only
- * just recovered. An isolated node must not fence its peers, because they may be healthy.
+ * Return true if this node may be cut off from its peers, because corosync is inquorate, stopped or
+ * stalled, or has only just recovered.
+ *
+ * An isolated node must not fence its peers, because they may be healthy.
  */
 static bool node_may_be_isolated(const struct node *node, u64 now)
 {

@@ -35,7 +35,8 @@ static struct member comms[MEMBERS_MAX];	/* the nodes configured in the DLM */
 static size_t nr_comms;
 static uint64_t fenced[FENCED_MAX];	/* ring buffer of recently fenced incarnations */
 static size_t nr_fenced;
-static bool in_sync;			/* @comms matches the last view exactly */
+/* True if @comms has exactly the members of the last view that was read. */
+static bool in_sync;
 
 bool comms_init(const char *name, bool (*used)(uint64_t incarnation))
 {

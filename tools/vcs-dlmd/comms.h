@@ -15,9 +15,11 @@ void comms_sync_if_needed(void);
 /* Add the addresses of all members of @change. Returns false if the caller must retry. */
 bool comms_ensure_member_addrs(const struct vcs_change *change);
 /*
- * Remove the address of a fenced incarnation, even if the incarnation is still in the view. The DLM
- * treats a departed member as failed only if the address has been removed. Returns false while a
- * lockspace still needs the address.
+ * Remove the address of a fenced incarnation, even if the incarnation is still in the view. Returns
+ * false while a lockspace still needs the address.
+ *
+ * The removal is necessary because the DLM treats a departed member as failed only if the member's
+ * address is gone.
  */
 bool comms_remove_fenced_node(uint32_t nodeid, uint64_t incarnation);
 /*

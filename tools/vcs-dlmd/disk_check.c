@@ -62,28 +62,36 @@ struct check_msg {
 struct request {
 	enum {
 		REQUEST_NONE,
-		REQUEST_DEFERRED,	/* waiting for the result of the local check */
+		/* This node will answer once the check of its own disk has finished. */
+		REQUEST_DEFERRED,
 		REQUEST_RECEIVED,
 		REQUEST_WRITING,
 		REQUEST_ANSWERED,	/* the answer in @msg must still be sent */
 	} state;
 	struct check_msg msg;
-	uint32_t position;		/* position in delivery order since the last recovery */
+	/* Position of this request among those delivered since the last recovery. */
+	uint32_t position;
 };
 
 struct answers {
 	uint64_t missing;	/* bitmap of the members that have not answered */
 	enum msg_type best;	/* the answer with the highest precedence so far */
 	uint32_t nodeid;	/* the first node that answered with @best */
-	/* for each member, its node ID if it has answered MSG_CANNOT_WRITE, or 0 */
+	/*
+	 * The node IDs of the members that answered MSG_CANNOT_WRITE. The array is indexed by
+	 * member, and all other elements are 0.
+	 */
 	uint32_t cannot_write[GROUP_NODES_MAX];
 };
 
 enum verdict {
 	VERDICT_WAIT,
-	VERDICT_COMPARE,	/* read the marker to see if the disk is shared */
-	VERDICT_UNVERIFIED,	/* mounted on other nodes, but none could write a marker */
-	VERDICT_FIRST,		/* not mounted on any member of the health group */
+	/* A member has written a marker, so look for it on the local disk. */
+	VERDICT_COMPARE,
+	/* Other nodes have the filesystem mounted, but none could write a marker. */
+	VERDICT_UNVERIFIED,
+	/* No member of the health group has the filesystem mounted. */
+	VERDICT_FIRST,
 };
 
 /*
@@ -113,11 +121,11 @@ static uint64_t recovery_seq;
 static uint32_t nodeids[GROUP_NODES_MAX];
 static size_t nr_members, local;
 static struct request requests[GROUP_NODES_MAX];
-/* requests delivered since the last recovery; all members have the same count */
+/* Number of requests delivered since the last recovery, which is the same on all members. */
 static uint32_t nr_requests;
 
 static unsigned int nr_writes;		/* threads that are writing a marker */
-/* when the latest marker write completed, or when a write began with no other write pending */
+/* Start of the current wait for a marker write to complete, used to detect a hung disk. */
 static uint64_t writes_progress_ms;
 
 /*
@@ -125,11 +133,12 @@ static uint64_t writes_progress_ms;
  * the thread of @disk's lockspace.
  */
 static struct {
-	const struct lockspace_disk *disk;	/* NULL if no check is in progress */
+	/* The disk that is being checked, or NULL if no check is in progress. */
+	const struct lockspace_disk *disk;
 	enum check_state state;
 	struct check_msg request;
 	struct answers answers;
-	/* a lockspace member that cannot answer because its vcs-dlmd is not running, or 0 */
+	/* ID of a lockspace member that cannot answer because its vcs-dlmd is not running, or 0. */
 	uint32_t absent_nodeid;
 	struct disk_marker before;		/* the marker before the request was sent */
 	uint64_t request_at_ms, log_at_ms;
@@ -357,9 +366,11 @@ static void find_marker_writer_cb(const struct group_member *member, void *arg)
 }
 
 /*
- * Return true if every other member of the lockspace's group has answered MSG_CANNOT_WRITE. Returns
- * false if the group cannot be read. A member does not answer at all if its daemon has exited or is
- * in a handover. Save the ID of such a member for disk_check_node_without_daemon().
+ * Check whether all other members of the lockspace's group have answered MSG_CANNOT_WRITE. Returns
+ * true only if the group could be read and all of them have.
+ *
+ * A member does not answer at all if its daemon has exited or is in a handover. The ID of such a
+ * member is saved for disk_check_node_without_daemon().
  */
 static bool no_peer_can_write_marker(const char *ls_name, const struct answers *answers,
 				     uint32_t local_nodeid)
@@ -398,8 +409,8 @@ static bool marker_is_recent_enough(const struct disk_marker *marker)
 }
 
 /*
- * Returns 0 if the marker that node @nodeid has written is on @disk, -EAGAIN if the check is
- * inconclusive, or an error that must fail the mount.
+ * Check that the marker that node @nodeid has written is visible on @disk. Returns 0 if it is,
+ * -EAGAIN if the check is inconclusive, or an error that must fail the mount.
  */
 static int verify_marker_is_on_disk(const struct lockspace_disk *disk, uint32_t nodeid)
 {

@@ -20,13 +20,17 @@
 /* The disk of a local lockspace. */
 struct lockspace_disk {
 	const char *ls_name;
-	dev_t device;			/* 0 if the lockspace has no GFS2 filesystem */
-	/* the disk has passed the check; the disks of later mounts are compared with it */
+	/* The filesystem's block device, or 0 if the lockspace has no GFS2 filesystem. */
+	dev_t device;
+	/*
+	 * True once the disk has passed the check. This node then writes markers to the disk for
+	 * other nodes that want to mount.
+	 */
 	bool admitted;
 	struct lockspace_disk *next;
 };
 
-/* @wake must make the health thread call disk_check_send_pending(). */
+/* Initialize the disk check. @wake must make the health thread call disk_check_send_pending(). */
 void disk_check_init(const char *cluster, void (*wake)(void));
 
 /* For the lockspace threads */

@@ -48,7 +48,8 @@ bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 		  const struct vcs_change *change);
 /* Progress of the local DLM's recovery since dlm_ls_start(). */
 enum dlm_progress {
-	DLM_PINGING_MEMBERS,	/* the DLM is dropping departed members or pinging the rest */
+	/* The DLM is still removing the departed members, or pinging the remaining members. */
+	DLM_PINGING_MEMBERS,
 	DLM_RECOVERING,
 	DLM_RECOVERED,		/* recovery is complete on this node */
 };

@@ -11,10 +11,11 @@
  */
 bool dlm_fix_is_loaded(void);
 /*
- * Check that no guest in the cluster needs direct I/O. Call only if the local DLM lacks the direct
- * I/O fix. A guest that needs direct I/O can still be started until this node has joined the
- * lockspace's group, so repeat the check after the join. Returns 0, a transient error, or an error
- * (already logged) that must fail the mount.
+ * Refuse the mount if a guest in the cluster needs direct I/O. Returns 0, a transient error, or an
+ * error (already logged) that must fail the mount.
+ *
+ * Call this only if the local DLM lacks the direct I/O fix. Call it again after joining the
+ * lockspace's group, because such a guest can still be started until then.
  */
 int refuse_mount_if_direct_io_in_use(const char *cluster, const char *ls_name);
 

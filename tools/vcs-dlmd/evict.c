@@ -189,9 +189,9 @@ void evict_partitioned_nodes(const struct link *nodes, size_t nr, size_t local,
 	if (!query_cluster(&view))
 		return;
 	/*
-	 * A link is "expired" once it has been broken long enough for an eviction. Only expired
-	 * links cause an eviction, and only if the cluster would stay quorate if all the other
-	 * broken links expired too.
+	 * Evict nodes only for the "expired" links, which have been broken long enough. But first
+	 * check that the cluster would stay quorate if all broken links had to be resolved by
+	 * eviction. If it would not, evict no node.
 	 */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;

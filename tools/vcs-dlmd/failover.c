@@ -34,11 +34,13 @@
 #define TCP_TEST_MS	100
 
 struct peer {
-	struct node_links links;	/* only links that the local node also has */
+	/* The peer's addresses on the links that it shares with this node. */
+	struct node_links links;
 	struct failover_choice choice;
 	unsigned int replied;		/* bitmap of links that replied in this ping round */
 	unsigned int unroutable;	/* bitmap of links through which the kernel cannot route */
-	bool is_applied;		/* the route for @choice was set since the last refresh */
+	/* True if the route for @choice has been installed since the last refresh. */
+	bool is_applied;
 	uint64_t logged_ms;
 };
 
@@ -46,7 +48,10 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static const char *cluster;
 static struct vcs_client *client;
 static struct cluster_links config;
-/* the local addresses; all zero unless this node has several links in common with some peer */
+/*
+ * This node's address on each link. The addresses are all zero if no failover is possible, that is,
+ * if no peer shares several links with this node.
+ */
 static struct node_links local;
 static struct peer peers[VCS_NODELIST_MAX_NODES];	/* indexed like config.nodes */
 static struct ping_socket sockets[VCS_LINKS_MAX];

@@ -32,7 +32,10 @@ struct failover_choice {
 	unsigned int link;
 	/* Bitmap of the links, other than @link, that failed the TCP test when last used. */
 	unsigned int rejected;
-	/* Per link: set to FAILBACK_ROUNDS when a probe is lost, and decremented on each reply. */
+	/*
+	 * For each link, the number of ping replies that are still needed before the link counts as
+	 * reliable. A lost probe resets the number to FAILBACK_ROUNDS.
+	 */
 	uint16_t penalty[VCS_LINKS_MAX];
 	/*
 	 * Rounds until the next TCP test, or 0 if none is scheduled. A round counts only if the
@@ -41,7 +44,7 @@ struct failover_choice {
 	unsigned int tcp_test_in;
 	/* The last TCP test has failed, and is to be repeated. */
 	bool is_retest_due;
-	/* Set by the caller if the DLM's connection is stalled; cleared after the TCP test. */
+	/* The caller sets this flag if the DLM's connection is stalled. A TCP test clears it. */
 	bool is_stalled;
 };
 

@@ -10,7 +10,8 @@
 struct ping_socket {
 	bool is_open;
 	int fd;
-	uint32_t cookie;	/* random; a reply is accepted only if it contains this value */
+	/* Random value that a reply must contain in order to be accepted. */
+	uint32_t cookie;
 };
 
 /* Open @sock for pings from @local. @sock stays closed if no interface has that address. */

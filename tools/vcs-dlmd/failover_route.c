@@ -190,8 +190,9 @@ static int send_neighbour_request(int type, const char *interface, const struct 
 }
 
 /*
- * After a loss of carrier, packets wait up to three seconds for the neighbour to be resolved again.
- * TCP does not retransmit a segment that is still queued on this host, even after a route change.
+ * After a loss of carrier, packets stay queued for up to three seconds while the kernel tries to
+ * resolve the neighbour. TCP does not retransmit a segment that is still queued on this host, even
+ * after a route change. Dropping the packets lets TCP retransmit them on the new link.
  */
 void failover_drop_queued_packets(const struct link_addr *local, const struct link_addr *peer)
 {
@@ -242,7 +243,8 @@ void failover_del_loopback_address(const struct link_addr *addr)
 
 /*
  * Each node chooses the link on which it sends, so the two directions of a connection may use
- * different links. A strict reverse path filter would then drop the packets in both directions.
+ * different links. A strict reverse path filter would then drop the packets in both directions, so
+ * the filter must be relaxed.
  */
 void failover_relax_rp_filter(const struct link_addr *addr)
 {

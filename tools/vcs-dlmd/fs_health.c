@@ -41,7 +41,8 @@ enum { READS, WRITES, LOG_FLUSH, IO_KINDS };
 
 struct io_progress {
 	uint64_t completed;
-	uint64_t pending_since_ms;	/* start of the wait for I/O to complete; 0 if none */
+	/* When the current wait for an I/O completion began, or 0 if no I/O is pending. */
+	uint64_t pending_since_ms;
 };
 
 struct disk_state {

@@ -80,8 +80,10 @@ bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name)
 }
 
 /*
- * Return true if GFS2 may have written to the disk. A mount replays journals before it reports its
- * journal as checked, but only after it has set the number of free log blocks.
+ * Return true if GFS2 may have written to the disk.
+ *
+ * A mount replays journals before it reports its own journal as checked, so that report comes too
+ * late. But the mount sets the number of free log blocks before any replay, so test that number.
  */
 static bool gfs2_may_have_written(const char *cluster, const char *ls_name)
 {

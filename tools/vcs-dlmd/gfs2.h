@@ -38,7 +38,7 @@ uint64_t gfs2_log_flush_lock_bitmap(void);
 
 enum gfs2_withdrawal {
 	GFS2_NOT_WITHDRAWN,
-	/* withdrew early in the mount, before any write */
+	/* GFS2 withdrew early in the mount, before it wrote to the disk. */
 	GFS2_WITHDRAWN_IN_MOUNT,
 	GFS2_WITHDRAWN_IN_USE,
 };
@@ -50,7 +50,8 @@ void gfs2_ack_withdraw(const char *cluster, const char *ls_name);
 enum gfs2_lock_state {
 	GFS2_LOCKS_BLOCKED,
 	GFS2_LOCKS_UNBLOCKED,
-	GFS2_LOCKS_RECOVERED,	/* unblocked, and GFS2 found all journals recovered */
+	/* GFS2 is unblocked, and has found that all journals are recovered. */
+	GFS2_LOCKS_RECOVERED,
 };
 
 /*
@@ -61,8 +62,10 @@ enum gfs2_lock_state {
 enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, const char *ls_name);
 /*
  * Return true if a mount is stuck because the DLM stopped before the mount had acquired a journal.
- * GFS2 then blocks locking until the journals of failed nodes are replayed, but needs its own
- * journal to do that replay. The daemon must unblock GFS2 once the journals are replayed.
+ *
+ * GFS2 then blocks locking until the journals of failed nodes are replayed, but cannot replay them
+ * without a journal of its own. To break this deadlock, the daemon must unblock GFS2 once the
+ * journals have been replayed.
  */
 bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name);
 /* Return true if GFS2 has a journal ID and is blocking locking until journals are replayed. */
@@ -84,7 +87,8 @@ bool gfs2_is_writable(const char *cluster, const char *ls_name);
 dev_t gfs2_get_device(const char *cluster, const char *ls_name);
 /* Special results of gfs2_get_jid(), which otherwise returns the local journal ID. */
 enum {
-	JID_NONE = -1,			/* not assigned yet, or a spectator mount */
+	/* No journal is assigned yet, or this is a spectator mount. */
+	JID_NONE = -1,
 	JID_UNKNOWN = -2,
 };
 

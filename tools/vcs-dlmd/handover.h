@@ -17,7 +17,8 @@
 struct handover {
 	FILE *file;
 	bool saving;
-	bool failed;	/* a save or load has failed; further loads return zeros */
+	/* True once a save or load has failed. All later loads then return zeros. */
+	bool failed;
 };
 
 /* Record the executable's path. Call this early, before an upgrade can replace the file. */

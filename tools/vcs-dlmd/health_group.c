@@ -62,20 +62,26 @@ struct health_report {
 	uint64_t admitted;	/* boolean: the group has already admitted the sender */
 	uint64_t broken;	/* peers with a broken link */
 	uint64_t expired;	/* peers whose link has been broken long enough for an eviction */
-	uint64_t claims;	/* links whose reset token the sender wants or holds */
+	/* Links for which the sender has requested or holds the reset token. */
+	uint64_t claims;
 	uint64_t lossy;		/* peers to which the sender has significant packet loss */
 	uint64_t suspects;	/* nodes that the sender suspects of causing link faults */
 	uint32_t delayed_by_loss;	/* boolean: packet loss delays the sender's DLM */
 	uint16_t stall;		/* enum stall: the sender's current stall cause */
-	uint16_t stall_expired;	/* boolean: deadlocked long enough for an eviction */
+	/* Nonzero if the sender has been deadlocked long enough to be evicted. */
+	uint16_t stall_expired;
 	uint64_t resets_pending;	/* nodes whose DLM connection the sender has yet to reset */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned int users;		/* number of local lockspaces */
-/* set when the last lockspace is gone: leave the health group, and rejoin for any new mount */
+/*
+ * Set when the last lockspace is gone. The health thread then leaves the health group, and joins
+ * again if there is a new mount.
+ */
 static bool rejoin_needed;
-static int join_status = -EAGAIN;	/* see health_group_admission_status() */
+/* The value that health_group_admission_status() returns. */
+static int join_status = -EAGAIN;
 static bool is_member;
 
 static const char *cluster;
@@ -88,18 +94,25 @@ static struct vcs_listener *listener;	/* NULL while not in the group */
 static bool is_rejected;		/* the group has rejected @listener */
 static struct link links[GROUP_NODES_MAX];
 static size_t nr_links, local;
-/* Nodes that have left this group but are still in a lockspace; since_ms is when they left. */
+/*
+ * Nodes that have left the health group but are still in a lockspace. In each element, since_ms is
+ * the time at which the node left.
+ */
 static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static struct health_report reports[GROUP_NODES_MAX];
 static uint64_t next_check_ms;		/* time of the next health check */
-static struct health_report local_report;	/* this node's latest report, possibly unsent */
+/* This node's latest report, which may not have been sent yet. */
+static struct health_report local_report;
 static bool reports_changed;		/* a report arrived after the last publish_stall_cause() */
 static uint64_t last_report_ms;
 static struct vcs_recovery_id recovery;	/* the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static uint64_t finished_ms;		/* when the recovery finished */
-/* nodes whose DLM connection this node has yet to reset; local_report has the last sent value */
+/*
+ * Bitmap of the nodes whose DLM connection this node has yet to reset. The copy in local_report is
+ * the value that was last sent.
+ */
 static uint64_t resets_pending;
 
 /*
@@ -526,7 +539,8 @@ static void advance_recovery(void)
 		.recovery_seq = recovery.seq,
 		.claims = claimed_reset_tokens_mask(),
 		.stall = local_report.stall,	/* a recovery does not end a stall */
-		.resets_pending = ~BIT(local),	/* all peers: any of them may be new */
+		/* Any peer may be new, so report all resets as pending. */
+		.resets_pending = ~BIT(local),
 	};
 	bool leaving;
 	size_t i;
@@ -596,10 +610,11 @@ static bool admission_is_pending(void)
 }
 
 /*
- * Admit the local node once every peer has reset its DLM connection to the local node. A node whose
- * vcs-dlmd is reloading is missing from the health group although its DLM is running, so wait for
- * that daemon to rejoin and reset the connection. Returns false if the caller must poll, because no
- * group message will trigger another attempt.
+ * Admit the local node once every peer has reset its DLM connection to the local node. Returns
+ * false if the caller must poll, because no group message will trigger another attempt.
+ *
+ * A node whose vcs-dlmd is reloading is missing from the health group although its DLM is running.
+ * Admission also waits for that daemon to rejoin and reset the connection.
  */
 static bool try_admit_local_node(void)
 {

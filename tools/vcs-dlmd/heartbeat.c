@@ -173,9 +173,10 @@ static unsigned long read_cluster_attr(const char *attribute)
 }
 
 /*
- * Return true if the cluster is inquorate or has fewer votes than expected. Fenced nodes count as
- * missing too: such a node may have rebooted without network access, and be running in another
- * partition.
+ * Return true if the cluster is inquorate or has fewer votes than expected.
+ *
+ * Even a fenced node indicates a possible partition, because that node may have rebooted without
+ * network access and be running again.
  */
 static bool cluster_may_be_partitioned(void)
 {

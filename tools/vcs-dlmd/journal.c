@@ -73,8 +73,10 @@ struct orphans_msg {
 	uint64_t type;
 	int64_t jid;		/* the sender's journal ID, or negative if it has none */
 	union {
-		uint64_t ready;		/* MSG_JID_IN_USE: the sender's GFS2 can replay journals */
-		uint64_t has_resumed;	/* MSG_ORPHANS_*REPLAYED: see struct orphans */
+		/* In MSG_JID_IN_USE, nonzero if the sender's GFS2 can replay journals. */
+		uint64_t ready;
+		/* In a replay result, nonzero if the sender's GFS2 has resumed locking. */
+		uint64_t has_resumed;
 	};
 };
 

@@ -17,7 +17,8 @@
 struct journal {
 	struct vcs_listener *listener;
 	uint64_t recovery_seq;
-	bool mount_blocked;		/* MSG_WAITING_FOR_ALL must still be sent */
+	/* The local mount is blocked, and MSG_WAITING_FOR_ALL has not been sent yet. */
+	bool mount_blocked;
 	bool has_waiters;		/* other members are waiting for MSG_ALL_REPLAYED */
 	bool recovered;			/* the local GFS2 found all journals replayed */
 	bool all_replayed;		/* a member has sent MSG_ALL_REPLAYED */
@@ -73,7 +74,8 @@ struct orphans {
 	const char *cluster;
 	const char *ls_name;
 	struct vcs_listener *listener;
-	unsigned int journals;	/* journal count at mount time; 0 if unknown */
+	/* Number of journals that the filesystem had at mount time, or 0 if unknown. */
+	unsigned int journals;
 	bool seen_excess;	/* the member count has exceeded @journals at some time */
 	bool seen_failure;	/* some member has failed since this node joined */
 	enum replay_need need;
@@ -85,8 +87,10 @@ struct orphans {
 	uint64_t used;		/* bitmap of the reported journal IDs */
 	bool ready;		/* some member has reported that its GFS2 can replay journals */
 	enum replay_result result;	/* result of the local daemon's replay */
-	const char *error;	/* a string constant; valid if @result is REPLAY_FAILED */
-	uint64_t retry_at_ms;	/* valid if @result is REPLAY_FAILED */
+	/* If @result is REPLAY_FAILED, the error message, which is a string constant. */
+	const char *error;
+	/* If @result is REPLAY_FAILED, the earliest time of the next attempt. */
+	uint64_t retry_at_ms;
 	bool has_resumed;	/* the local GFS2 had resumed locking when this recovery began */
 	bool results_requested;	/* some member has asked all members for a replay result */
 	bool result_sent;

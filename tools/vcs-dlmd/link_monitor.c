@@ -10,7 +10,8 @@
 #include "partition.h"
 #include "tcp_conn.h"
 
-#define CONNECT_TIMEOUT_MS	2000	/* long enough for a peer that stalls briefly */
+/* Timeout of a connection test, long enough to tolerate a peer that stalls briefly. */
+#define CONNECT_TIMEOUT_MS	2000
 #define RECOVERED_MS		5000
 /* How long to wait for late probe replies. Real-time load can delay a peer by a second. */
 #define LATE_MS		200
@@ -102,8 +103,8 @@ static int dump_conns(const struct link *links, size_t nr_links)
 }
 
 /*
- * Return true if a connection on @link is stalled. Also return true if the peer is in a local
- * lockspace and the DLM is known to have no connection for sending to that peer.
+ * Return true if a connection on @link is stalled, or if a local lockspace needs the peer but the
+ * DLM is known to have no connection for sending to that peer.
  */
 static bool link_is_stalled_or_unconnected(const struct link *link, int nr_conns)
 {
@@ -155,8 +156,8 @@ uint64_t links_find_stalled(struct link *links, size_t nr)
 }
 
 /*
- * Return why a connection on @link is stalled, or NULL. If resetting the connection could help,
- * also request the link's reset token.
+ * Diagnose a stalled connection on @link, and request the link's reset token if resetting the
+ * connection could help. Returns the reason for the stall, or NULL if there is no stall.
  */
 static const char *link_diagnose_stall(struct link *link, int nr_conns)
 {
@@ -234,8 +235,9 @@ static bool link_conn_is_missing(const struct link *link)
 }
 
 /*
- * Count a check that found no connection, and return true if a reconnect should be triggered. The
- * attempts back off exponentially, because a missing connection can be normal: newer kernels
+ * Count a check that found no connection. Returns true if the caller should trigger a reconnect.
+ *
+ * The attempts back off exponentially, because a missing connection can be normal: newer kernels
  * connect only when they have data to send.
  */
 static bool link_record_missing_conn(struct link *link)

@@ -14,7 +14,8 @@
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static int kmsg_fd = -1;
 static struct {
-	uint64_t next_seq;	/* first record not yet parsed; kept across a reload */
+	/* Sequence number of the next kernel log record to parse. A reload preserves this value. */
+	uint64_t next_seq;
 	bool deadlock;
 } seen;
 

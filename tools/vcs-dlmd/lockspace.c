@@ -219,9 +219,10 @@ void lockspace_join(const char *name)
 }
 
 /*
- * Return true if the filesystem is gone, but has not released its lockspace. Since Linux 6.19, this
- * happens without a uevent if GFS2 withdraws during a mount or unmount. Such a lockspace must not
- * be stopped, because the DLM would call into the freed filesystem.
+ * Return true if the filesystem is gone, but has not released its lockspace.
+ *
+ * Since Linux 6.19, this happens without a uevent if GFS2 withdraws during a mount or unmount. Such
+ * a lockspace must not be stopped, because the DLM would call into the freed filesystem.
  */
 static bool ls_outlived_filesystem_locked(const struct lockspace *ls)
 {
@@ -236,9 +237,9 @@ static bool ls_outlived_filesystem_locked(const struct lockspace *ls)
 static _Noreturn void ls_exit_after_withdrawal_locked(const struct lockspace *ls, const char *name)
 {
 	/*
-	 * Start the core's client timeout now. The exit alone would not close the socket while
-	 * another thread is waiting for a hung disk. Just after a handover, the lockspace has
-	 * members but no listener yet.
+	 * Close the listener's socket, so that the core's client timeout starts now. The exit alone
+	 * would not close the socket while another thread is waiting for a hung disk. The listener
+	 * can be NULL just after a handover.
 	 */
 	if (ls && ls->member_list.nr_members && ls->listener && !ls->leave_requested)
 		close(vcs_listener_fd(ls->listener));

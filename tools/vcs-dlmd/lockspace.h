@@ -29,8 +29,10 @@ void lockspace_leave(const char *name);
 void lockspace_check_withdrawal(const char *name);
 /*
  * Call lockspace_check_withdrawal() for all lockspaces, at most once a second. Returns the time in
- * milliseconds until the next check, which is at most a second. Uevents are not enough: before
- * Linux 6.19, GFS2 sends its uevent at the end of a withdrawal, which can hang.
+ * milliseconds until the next check, which is at most a second.
+ *
+ * Polling is needed because, before Linux 6.19, GFS2 sends its uevent only at the end of a
+ * withdrawal, and a withdrawal can hang.
  */
 int lockspaces_poll_withdrawals(void);
 /* Record the result of an attempt by the local GFS2 to replay a journal. */
@@ -38,8 +40,9 @@ void lockspace_record_replay_result(const char *name, bool success);
 /* Return true if the DLM needs the address of @incarnation for any lockspace. */
 bool lockspaces_need_node_addr(uint64_t incarnation);
 /*
- * Return true if @incarnation is, or is about to become, a member of any local lockspace, whether
- * running or stopped. Also returns true for a departed member that the DLM may still list.
+ * Return true if the DLM of any local lockspace, running or stopped, may list @incarnation as a
+ * member. This includes a node that is about to be added, and a departed node that the DLM has not
+ * removed yet.
  */
 bool node_is_in_any_dlm_member_list(uint64_t incarnation);
 /*

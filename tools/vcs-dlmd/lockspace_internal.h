@@ -36,12 +36,15 @@ struct saved_change {
  * LS_WAIT_START.
  */
 enum ls_state {
-	LS_WAIT_START,		/* new, stopped, or just handed over */
+	/* The lockspace is new, stopped or just handed over, and waits for a recovery to start. */
+	LS_WAIT_START,
 	LS_PREPARING,		/* replaying orphaned journals and updating node addresses */
 	LS_RECOVERING,		/* the DLM has been started, and is recovering its locks */
-	LS_WAIT_FINISH,		/* locally recovered; waiting for the other members */
+	/* The local DLM has recovered, and waits for the other members to finish. */
+	LS_WAIT_FINISH,
 	LS_WAIT_JOURNALS,	/* GFS2 blocks locking until the journals are replayed */
-	LS_THAW_PENDING,	/* GFS2 is unblocked; gfs2_thaw_glocks() follows shortly */
+	/* GFS2 is unblocked, and the daemon will soon call gfs2_thaw_glocks(). */
+	LS_THAW_PENDING,
 	LS_RUNNING,
 };
 
@@ -59,7 +62,8 @@ enum unblock_state {
 	UNBLOCK_NONE,
 	UNBLOCK_UNDECIDED,	/* the local mount is stuck; see gfs2_mount_is_blocked() */
 	UNBLOCK_NEEDED,
-	UNBLOCK_DONE,		/* the daemon has unblocked GFS2 and must block it on a stop */
+	/* The daemon has unblocked GFS2, and must block it again when the lockspace stops. */
+	UNBLOCK_DONE,
 };
 
 struct lockspace {
@@ -72,16 +76,22 @@ struct lockspace {
 	struct vcs_listener *listener;
 	enum ls_state state;
 	bool waiting;			/* the thread is sleeping, so a handover is possible */
-	bool in_replay;			/* the thread replays journals; see ls_set_in_replay() */
+	/* The lockspace's thread is replaying journals. See ls_set_in_replay(). */
+	bool in_replay;
 	bool leave_requested;
-	bool replay_succeeded;		/* GFS2 has replayed a journal; cleared by the thread */
-	bool replay_skipped;		/* GFS2 has skipped a journal; cleared by the thread */
+	/* A uevent reported that GFS2 replayed a journal. The lockspace's thread clears this. */
+	bool replay_succeeded;
+	/* A uevent reported that GFS2 skipped a journal. The lockspace's thread clears this. */
+	bool replay_skipped;
 	struct member_list member_list;
-	enum stall stall;		/* see ls_update_replay_stall() */
-	struct journal_map journal_map;	/* only .entries needs the lock */
+	/* The cause of a stalled journal replay, as set by ls_update_replay_stall(). */
+	enum stall stall;
+	/* Within this struct, the lock protects only the entries array. */
+	struct journal_map journal_map;
 
 	int rejection;			/* error with which the mount must fail, or 0 */
-	bool has_joined;		/* a recovery has started, possibly before a handover */
+	/* True once the first recovery has started, in this daemon or before a handover. */
+	bool has_joined;
 	struct lockspace_disk disk;
 	struct plock_sync plocks;
 	struct journal journal;
@@ -99,15 +109,18 @@ struct lockspace {
 	bool has_resumed;
 	/* GFS2 may skip a journal replay in this recovery; see ls_check_control_lock_loss() */
 	bool may_forget_journal;
-	bool may_mount_first;		/* see ls_may_become_first_mounter() */
+	/* This recovery may make the local mount the first mounter of its filesystem. */
+	bool may_mount_first;
 	bool will_miss_failure;		/* the DLM will not report a failed member to GFS2 */
 	enum unblock_state unblock;
-	bool wait_reported;		/* the core was told that @listener waits for "journals" */
+	/* The daemon has reported to the core that @listener is waiting for journal replay. */
+	bool wait_reported;
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t started_ms;		/* when the latest recovery started */
 	uint64_t thaw_at_ms;		/* when LS_THAW_PENDING ends */
-	pid_t replay_worker;		/* see replay_is_in_progress() */
+	/* PID of the kernel thread that replay_is_in_progress() last found, or 0. */
+	pid_t replay_worker;
 };
 
 extern pthread_mutex_t lockspaces_lock;

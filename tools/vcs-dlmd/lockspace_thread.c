@@ -20,8 +20,10 @@
 
 #define POLL_MAX_MS	400
 #define POLL_IDLE_MS	5000		/* poll interval between recoveries, for detecting stalls */
-#define POLL_AGE_RATIO	32		/* recovery duration / maximum poll interval */
-#define SLOW_MOUNT_MS	5000		/* log if admission takes this long */
+/* During a recovery, the poll interval is limited to the elapsed time divided by this value. */
+#define POLL_AGE_RATIO	32
+/* Log a message if a mount waits this long for admission to the health group. */
+#define SLOW_MOUNT_MS	5000
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 
 static void ls_set_thread_idle(struct lockspace *ls, bool waiting)
@@ -253,10 +255,10 @@ static int ls_recovery_poll_limit_ms(const struct lockspace *ls)
 }
 
 /*
- * Return the next poll timeout. Polling backs off exponentially, because many lockspaces may be
- * polling while recovery needs the CPU.
+ * Return the next poll timeout. @all_sent is true if no message is waiting to be sent.
  *
- * @all_sent: no message is waiting to be sent.
+ * Polling backs off exponentially, because many lockspaces may be polling while recovery needs the
+ * CPU.
  */
 static int ls_poll_timeout_ms(struct lockspace *ls, bool all_sent)
 {
@@ -278,8 +280,10 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool all_sent)
 
 /*
  * Return true if the kernel has removed the lockspace without a uevent, even if a new mount has
- * reused the name. No uevent arrives if the previous daemon rejected the lockspace, or if no
- * process held the DLM's monitor device open.
+ * reused the name.
+ *
+ * No uevent arrives if the previous daemon rejected the lockspace, or if no process held the DLM's
+ * monitor device open.
  */
 static bool ls_has_vanished(const struct lockspace *ls)
 {

@@ -207,8 +207,8 @@ static void try_handover(void)
 }
 
 /*
- * Return the main loop's poll timeout. @idle_ms, the default, must be short enough to keep pinging
- * the systemd watchdog.
+ * Return the main loop's poll timeout, which is @idle_ms by default. @idle_ms must be short enough
+ * to keep pinging the systemd watchdog.
  */
 static int poll_timeout_ms(int idle_ms)
 {

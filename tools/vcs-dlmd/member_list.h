@@ -15,7 +15,8 @@ struct member_list {
 	bool started;		/* the DLM is running with @members */
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	size_t nr_members;
-	bool jids_known;	/* the DLM knows the journal IDs, or there are no journals */
+	/* True if the DLM knows the members' journal IDs, or if the lockspace has no journals. */
+	bool jids_known;
 	/* Former members that the DLM may still list. The DLM no longer knows their journal IDs. */
 	uint64_t departed[DEPARTED_MAX];
 	size_t nr_departed;

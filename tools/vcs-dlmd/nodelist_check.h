@@ -3,7 +3,10 @@
 #ifndef DLMD_NODELIST_CHECK_H
 #define DLMD_NODELIST_CHECK_H
 
-/* Returns 0, a transient error, or an error (already logged) that must fail the mount. */
+/*
+ * Compare the kernel's nodelist with the node list that this host has saved on disk. Returns 0, a
+ * transient error, or an error (already logged) that must fail the mount.
+ */
 int nodelist_check_bootstrap_record(const char *cluster, const char *ls_name);
 
 #endif

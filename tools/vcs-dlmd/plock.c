@@ -26,10 +26,12 @@ static bool plock_same_owner(const struct dlm_plock_info *a, const struct dlm_pl
 }
 
 struct held_lock {
-	struct dlm_plock_info info;	/* must be first: tsearch() keys have this type */
+	/* This field must be first, because a tsearch() key is a struct dlm_plock_info. */
+	struct dlm_plock_info info;
 	struct held_lock *left;		/* locks that start earlier */
 	struct held_lock *right;
-	uint32_t priority;		/* treap priority; never higher than the parent's */
+	/* Random treap priority, which is never higher than that of the parent. */
+	uint32_t priority;
 	bool multiple_owners;		/* this subtree has locks of several owners */
 	uint64_t max_end;		/* last locked byte in this subtree */
 };

@@ -359,9 +359,10 @@ static size_t count_local_plocks_locked(const struct plock_sync *ps)
 }
 
 /*
- * A partial unlock can split one lock into two. Kill the process that sent the unlock if its user
- * is far over the lock limit. The unlock cannot be refused, because the kernel has already applied
- * it.
+ * Kill the process that sent an unlock request if its user is far over the lock limit.
+ *
+ * A partial unlock can split one lock into two, and so increase the number of locks. Refusing the
+ * unlock is not possible, because the kernel has already applied it.
  */
 static void kill_process_over_limit_locked(const struct plock_sync *ps,
 					   const struct dlm_plock_info *info)
@@ -455,10 +456,12 @@ static void count_overlapping_lock(const struct dlm_plock_info *lock, void *arg)
 }
 
 /*
- * Return true if the kernel still holds locks for the owner of @close, or if the check is
- * inconclusive. /proc/locks does not show owners. So count the locks in /proc/locks that overlap
- * the owner's ranges. If the count exceeds the number of such locks that other owners hold, the
- * extra locks must belong to this owner.
+ * Check whether the kernel still holds locks for the owner of @close. Returns true if it does, or
+ * if the check is inconclusive.
+ *
+ * /proc/locks does not show owners. So count the locks in /proc/locks that overlap the owner's
+ * ranges. If the count exceeds the number of such locks that other owners hold, the extra locks
+ * must belong to this owner.
  */
 static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
 {

@@ -26,9 +26,12 @@
 /* A request from the local kernel that has not completed yet. */
 struct plock_op {
 	TAILQ_ENTRY(plock_op) entry;
-	TAILQ_ENTRY(plock_op) type_entry;	/* in op_queue.closes or op_queue.waiters */
-	struct dlm_plock_info info;	/* as read from the kernel; rv holds the operation's ID */
-	bool refused;			/* exceeds a lock limit, so it will fail with ENOLCK */
+	/* Links the operation into op_queue.closes or op_queue.waiters. */
+	TAILQ_ENTRY(plock_op) type_entry;
+	/* The request as read from the kernel, except that info.rv holds the operation's ID. */
+	struct dlm_plock_info info;
+	/* The request exceeds a lock limit, and will fail with ENOLCK. */
+	bool refused;
 	struct timespec start_time;	/* when the request was queued (CLOCK_MONOTONIC) */
 };
 
@@ -51,7 +54,8 @@ void op_queue_remove(struct op_queue *queue, struct plock_op *op);
  * UID, so all locks of an owner are charged to the user whose process made the first request.
  */
 struct accounts {
-	void *owners;	/* tsearch() trees of struct account */
+	/* Two tsearch() trees of struct account: one for lock owners and one for users. */
+	void *owners;
 	void *users;
 };
 
@@ -61,7 +65,8 @@ struct account {
 	struct account *user;	/* if @id is a lock owner, the account of that owner's UID */
 };
 
-#define KILL_RECORDS_MAX	256	/* ring buffer size; the oldest record is overwritten */
+/* Size of the ring buffer of kill records. When it is full, the oldest record is overwritten. */
+#define KILL_RECORDS_MAX	256
 
 /*
  * Records that several threads of a process were killed in F_SETLKW. Up to @nr more close requests
@@ -79,10 +84,12 @@ struct plock_sync {
 	uint32_t local;			/* local node ID */
 	struct plock_table all;
 	uint64_t recovery_seq;		/* recovery in which @all was rebuilt */
-	struct dlm_plock_info *snapshot;	/* local locks to send; NULL once they are sent */
+	/* The local locks that this node must send in a recovery, or NULL once they are sent. */
+	struct dlm_plock_info *snapshot;
 	size_t snapshot_len;
 	size_t snapshot_pos;
-	bool is_complete;		/* the recovery has finished, so @all has all locks */
+	/* The recovery has finished, so @all contains the locks of every member. */
+	bool is_complete;
 	bool has_previous;
 
 	/* The fields below are protected by plock_mutex. */

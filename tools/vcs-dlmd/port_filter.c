@@ -16,7 +16,8 @@
 #include "lib/tcp_probe.h"
 #include "port_filter.h"
 
-#define ADDRESSES_MAX	8192	/* map size; entries are never removed */
+/* Capacity of the BPF map. Addresses are never removed from the map. */
+#define ADDRESSES_MAX	8192
 
 /* Key of the BPF map. The field for the unused address family is zero. */
 struct address {

@@ -30,8 +30,9 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 
 /*
  * Return true if the DLM must stay stopped until some member's daemon has replayed the journals.
- * @ls->may_forget_journal matters only with two or more survivors: GFS2 loses track of a pending
- * replay only if it uses another survivor's outdated copy of the control lock.
+ *
+ * @ls->may_forget_journal is ignored if there is only one survivor. GFS2 loses track of a pending
+ * replay only by using an outdated copy of the control lock, which must come from another survivor.
  */
 static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 {
@@ -82,8 +83,10 @@ static void ls_on_group_stop(struct vcs_listener *listener, void *arg)
 
 /*
  * Remove the addresses of failed members from the DLM, which makes GFS2 replay their journals.
- * Returns false if the caller must retry. Skip a member whose journal ID the DLM has lost, because
- * reporting that member would make GFS2 write out of bounds.
+ * Returns false if the caller must retry.
+ *
+ * A member whose journal ID the DLM has lost is skipped, because reporting that member would make
+ * GFS2 write out of bounds.
  */
 static bool ls_remove_failed_node_addrs(const struct lockspace *ls)
 {
@@ -177,10 +180,12 @@ static void ls_run_journal_replay(struct lockspace *ls)
 }
 
 /*
- * Replay the journals before GFS2's first mounter does (safety.rst, S8). If GFS2 withdraws during
- * its own replay, it skips the remaining journals, but still lets the other nodes mount. For the
- * same reason, a mount with a failing disk is refused while that is still possible. Returns false
- * if the mount is refused.
+ * Replay the journals before GFS2's first mounter does (safety.rst, S8). Returns false if the mount
+ * is refused because of a disk error.
+ *
+ * GFS2's own replay is unsafe here: if GFS2 withdraws during that replay, it skips the remaining
+ * journals, but still lets the other nodes mount. A failing disk would cause such a withdrawal, so
+ * the mount is refused while that is still possible.
  */
 static bool ls_replay_before_first_mount(struct lockspace *ls)
 {

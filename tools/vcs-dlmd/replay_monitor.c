@@ -21,7 +21,8 @@
 
 enum worker_state {
 	WORKER_NO_REPLAY,
-	WORKER_REPLAYS,			/* also used if the thread's state is unknown */
+	/* The thread is replaying a journal, or its state is unknown. */
+	WORKER_REPLAYS,
 	WORKER_WAITS_FOR_LOCK,		/* waits for sd_freeze_mutex or sd_log_flush_lock */
 };
 
@@ -44,9 +45,11 @@ static int read_task_file(char *text, size_t size, pid_t pid, const char *file)
 }
 
 /*
- * Return true if @name, which ends in a newline, is that of a worker running a GFS2 journal
- * recovery. While a worker runs a work item, its name ends in "+WORKQUEUE". A user process could
- * imitate that suffix, so also require a name that is longer than a user process can have.
+ * Return true if the task name @name belongs to a kernel worker that is running a GFS2 journal
+ * recovery. @name ends in a newline.
+ *
+ * While a worker runs a work item, its name ends in "+WORKQUEUE". A user process could imitate that
+ * suffix, so the name must also be longer than the limit for user processes.
  */
 static bool is_recovery_worker(const char *name)
 {
@@ -57,7 +60,7 @@ static bool is_recovery_worker(const char *name)
 	       (!strcmp(workqueue, "+gfs_recovery\n") || !strcmp(workqueue, "+gfs2_recovery\n"));
 }
 
-/* @stack has one frame per line, innermost function first. */
+/* Determine a worker's state from its stack trace, which lists the innermost function first. */
 static enum worker_state parse_worker_stack(char *stack)
 {
 	const char *frame, *callee = NULL;

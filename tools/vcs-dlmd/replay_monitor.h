@@ -16,10 +16,11 @@
 /* Return true if /proc shows the kernel threads and their stacks. Otherwise, log an error. */
 bool replay_monitor_is_usable(void);
 /*
- * Return true if GFS2 is recovering a journal of any filesystem and is not waiting for a glock, or
- * if such a recovery cannot be ruled out. *@worker holds the PID of the thread that the previous
- * call found, or 0. Checking that thread first avoids repeated scans of all processes during a slow
- * replay.
+ * Check whether GFS2 is replaying a journal of any filesystem. A recovery that is waiting for a
+ * glock does not count. Returns true if a replay is running or cannot be ruled out.
+ *
+ * *@worker holds the PID of the thread that the previous call found, or 0. Checking that thread
+ * first avoids repeated scans of all processes during a slow replay.
  */
 bool replay_is_in_progress(pid_t *worker);
 /*

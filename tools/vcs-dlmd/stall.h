@@ -35,9 +35,13 @@ struct stall_sample {
 	bool in_flight;		/* the filesystem's disk has a request in flight */
 	bool freezing;		/* a freeze is in progress and not complete on this node */
 	/* The fields below cover all local filesystems, and may be 0 until a freeze is seen. */
-	bool replaying;		/* see replay_is_in_progress() */
-	bool replay_waits;	/* see replay_waits_for_lock() */
-	uint64_t locked_logs;	/* see gfs2_log_flush_lock_bitmap() */
+
+	/* GFS2 is replaying a journal, according to replay_is_in_progress(). */
+	bool replaying;
+	/* That replay is waiting for the freeze mutex or the log flush lock. */
+	bool replay_waits;
+	/* Bitmap of the filesystems whose log flush lock is held. */
+	uint64_t locked_logs;
 };
 
 /*
@@ -46,7 +50,10 @@ struct stall_sample {
  */
 struct stall_monitor {
 	enum stall stall;
-	/* a freeze was seen; not cleared by a thaw, as GFS2 thaws between attempts to freeze */
+	/*
+	 * True if any sample has shown a freeze. A thaw does not clear this flag, because GFS2
+	 * thaws the filesystem between attempts to freeze it.
+	 */
 	bool freeze_seen;
 	uint64_t quiet_ms;	/* time of the first sample after the last uevent */
 	uint64_t window_ms;	/* start of the current sampling window */

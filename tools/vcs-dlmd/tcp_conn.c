@@ -33,7 +33,10 @@ struct tcp_counters {
 	uint32_t tcpi_snd_wnd;
 };
 
-/* A connection is stalled after this long without an ACK. RT tasks can delay a peer by 950 ms. */
+/*
+ * A connection is stalled after this long without an ACK. The value exceeds the 950 ms for which
+ * real-time tasks can monopolize the peer's CPU.
+ */
 #define STALL_MS	1500
 #define RECENT_MS	2500
 #define ACCEPT_WAIT_MS	1000	/* time for the peer's DLM to accept() before we send a RST */
@@ -46,7 +49,8 @@ struct progress {
 	uint32_t cookie[2];		/* identifies the socket */
 	uint64_t bytes_acked;
 	uint32_t total_retrans;
-	uint64_t waiting_since_ms;	/* start of the wait for an ACK; 0 if no data is queued */
+	/* When the current wait for an ACK began, or 0 if no data is queued. */
+	uint64_t waiting_since_ms;
 	uint64_t retransmitted_ms;	/* time of the last retransmission, or 0 */
 };
 

@@ -26,7 +26,10 @@ struct tcp_conn {
 	bool retransmitting;
 	/* the peer advertises a zero window: it is reachable, but its DLM does not read */
 	bool zero_window;
-	/* the send buffer is full; since Linux 6.3, the DLM then does not notice a reset */
+	/*
+	 * The send buffer is full. Since Linux 6.3, the DLM does not notice a connection reset
+	 * while its send buffer is full.
+	 */
 	bool sndbuf_full;
 };
 

@@ -10,7 +10,10 @@ struct uevent_ops {
 	void (*join)(const char *ls_name);
 	void (*leave)(const char *ls_name);
 	void (*withdraw)(const char *ls_name);
-	/* @success is false if the replay failed or another node is performing it. */
+	/*
+	 * Called when GFS2 has tried to replay a journal. @success is false if the replay failed or
+	 * another node is performing it.
+	 */
 	void (*replay_done)(const char *ls_name, bool success);
 };
 

@@ -33,7 +33,10 @@
 struct member {
 	char cluster[VCS_NAME_MAX + 1];
 	uint32_t nodeid;
-	/* @nodeid minus the local node ID; staggers the order in which nodes check peers */
+	/*
+	 * @nodeid minus the local node ID. Peers are checked in order of this value, so that the
+	 * nodes do not all query the same device at once.
+	 */
 	uint32_t distance;
 	char incarnation[DISTRUST_INCARNATION_SIZE];
 	uint64_t checked_ms;	/* time of the last check of this incarnation, or 0 */

@@ -31,7 +31,10 @@
 #define CLEARED_SUFFIX	":cleared"
 
 struct announcement {
-	struct watch watch;		/* must be first: dispatch_listener_events() casts it */
+	/*
+	 * This field must be first, so that dispatch_listener_events() can cast it to this struct.
+	 */
+	struct watch watch;
 	struct announcement *next;
 	struct loop *loop;
 	struct vcs_listener *listener;	/* NULL while not joined */
@@ -172,7 +175,8 @@ static void publish_distrust_record(struct fenced *f, const char *cluster, uint3
 	char name[VCS_LISTENER_NAME_MAX + 1];
 
 	/*
-	 * A witness cannot be fenced, so it must not join: a failed group member has to be fenced.
+	 * A witness must not join the group: a failed group member has to be fenced, and a witness
+	 * cannot be fenced.
 	 */
 	if (local_node_is_witness(f, cluster))
 		return;

@@ -61,16 +61,20 @@ struct fenced {
 	const char *path;	/* absolute path of fence.conf */
 	struct config *config;
 	/* The remaining fields are managed by netlink.c. */
-	char cluster[VCS_NAME_MAX + 1];	/* the cluster to which plain [node N] sections apply */
+
+	/* The cluster to which the [node N] sections without a cluster name apply. */
+	char cluster[VCS_NAME_MAX + 1];
 	struct vcs_client *client;	/* NULL while vcs.ko is not loaded */
 	struct vcs_watch *family;
 	struct watch events_watch;
 	struct watch family_watch;
 	struct fence_op *fence_ops;	/* accepted requests */
 	int nr_fence_ops;
-	bool requests_deferred;	/* a fence request is deferred until an operation ends */
+	/* A fence request is waiting for one of @fence_ops to end. */
+	bool requests_deferred;
 	struct watch rescan_watch;
-	uint64_t rescan_ms;	/* current rescan backoff; 0 after a successful scan */
+	/* Current backoff delay for retrying a failed scan, or 0 if the last scan succeeded. */
+	uint64_t rescan_ms;
 };
 
 /* Starts listening for fence requests. Returns 0, or logs an error and returns -1. */

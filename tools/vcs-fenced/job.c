@@ -26,7 +26,7 @@ struct job {
 	struct vcs_fence_request req;
 	struct target *target;
 	size_t cur;		/* index of the current device */
-	/* copy of the current device with verbose agent options, for retries */
+	/* For a retry, a copy of the current device with verbose agent output enabled. */
 	struct device verbose;
 	struct agent *agent;
 	struct watch timer;

@@ -50,7 +50,8 @@ static const char usage_text[] = "usage: vcs-fenced [-f] [-c FILE]\n"
 struct test_targets {
 	const struct config *config;
 	const char *dir;	/* directory of fence.conf and the cluster files */
-	const char *node;	/* name or ID of the only node to test; NULL for all */
+	/* Name or ID of the node to test, or NULL to test all nodes. */
+	const char *node;
 	struct target **targets;
 	size_t nr;
 	bool incomplete;	/* a cluster file has a syntax error */
@@ -122,7 +123,7 @@ static void add_test_target(struct test_targets *list, const char *cluster, uint
 }
 
 struct cluster_file {
-	/* must be first: the parser callback casts it to this struct */
+	/* This field must be first, so that the parser callback can cast it to this struct. */
 	struct ini_file ini;
 	struct test_targets *list;
 	char cluster[VCS_NAME_MAX + 1];

@@ -221,7 +221,10 @@ static void match_request_id(const struct vcs_message *message, void *arg)
 		search->found = true;
 }
 
-/* Returns true if the kernel no longer lists @request. Returns false if the query fails. */
+/*
+ * Checks whether @request has ended. Returns true only if a query of the kernel succeeds and does
+ * not list @request.
+ */
 static bool fence_request_is_gone(struct fenced *f, const char *cluster, uint64_t request)
 {
 	struct search search = { .request = request };
@@ -345,7 +348,7 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 	return NULL;
 }
 
-/* Returns NULL, or the reason why this daemon cannot fence the node. */
+/* Checks that this daemon can fence the node. Returns NULL if it can, or else the reason. */
 static const char *reason_cannot_fence(struct fenced *f, const char *cluster, uint32_t nodeid,
 				       const struct target *target)
 {
@@ -379,7 +382,7 @@ static void search_nodelist_for_removed_node(const struct vcs_message *message, 
 	vcs_message_for_each(message, VCS_A_NODE, check_if_node_removed_cb, arg);
 }
 
-/* Returns NULL, or the reason why the node must not be powered on. */
+/* Checks that the node may be powered on. Returns NULL if it may, or else the reason. */
 static const char *reason_to_keep_node_off(struct fenced *f, const struct vcs_fence_request *req)
 {
 	struct removal_search search = { .nodeid = req->nodeid };
@@ -417,7 +420,10 @@ static const struct job_ops job_ops = {
 	.destroyed = on_job_destroyed,
 };
 
-/* Starts fencing, or fails the request if @config_error is set. Consumes @target (may be NULL). */
+/*
+ * Starts fencing, or fails the request if @config_error is set. Takes ownership of @target, which
+ * may be NULL.
+ */
 static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req,
 			   struct target *target, const char *config_error)
 {

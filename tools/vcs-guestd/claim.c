@@ -16,7 +16,9 @@
 #include "guestd.h"
 #include "virt.h"
 
-/* Without start_clean, the core keeps this node in the group while the daemon restarts. */
+/*
+ * start_clean is not set, so that the core keeps this node in the group while the daemon restarts.
+ */
 static struct marker_group claim = {
 	.name = DIRECT_IO_GROUP,
 	.options = {

@@ -55,7 +55,7 @@ bool disks_use_different_images(const char *xml, const char *live);
 char *disks_merge_from_live_xml(const char *xml, const char *live, bool for_failover);
 /* Fails if @xml records a running block job, which may have switched the guest to a new image. */
 bool disks_check_no_block_job(const char *xml, char *error);
-/* A hash of the writable disks, their images and their block jobs; never 0. */
+/* Returns a nonzero hash of the writable disks, their images and their block jobs. */
 uint32_t disks_fingerprint(const char *xml);
 
 #endif

@@ -19,7 +19,8 @@
 #define PROBE_MS	15000
 
 #define FIRMWARE_POLL_MS	100
-#define FIRMWARE_REPORT_MS	1000	/* rate limit: one event per file in this time */
+/* After a burst of FIRMWARE_BURST events, post at most one event per file in this interval. */
+#define FIRMWARE_REPORT_MS	1000
 #define FIRMWARE_BURST		10
 
 static int inotify_fd;
@@ -29,9 +30,13 @@ static pthread_mutex_t firmware_lock = PTHREAD_MUTEX_INITIALIZER;
 /* The monitored firmware files, indexed by guest list slot and firmware kind. */
 static struct firmware_file {
 	char guest[NAME_SIZE];	/* protected by firmware_lock */
-	char *path;		/* protected by firmware_lock; NULL if unused */
+	/* Path of the file, or NULL if this entry is unused. Protected by firmware_lock. */
+	char *path;
 	struct timespec mtime;	/* accessed only by the event thread */
-	/* when the rate limit's token bucket is full again; event thread only */
+	/*
+	 * Time at which the token bucket that limits the event rate will be full again. Only the
+	 * event thread accesses this field.
+	 */
 	uint64_t refilled_ms;
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 

@@ -397,7 +397,10 @@ void hosts_get_free_mib(const struct guest_list *list, int64_t *free_mib)
 	}
 }
 
-/* Picks guest.prefer, else the current or previous host, else the host with most free memory. */
+/*
+ * Picks a host for @guest. The first choice is guest.prefer, the second is the guest's current or
+ * previous host, and the third is the host with the most free memory.
+ */
 static uint32_t pick_best_host(const struct guest_list *list, const int64_t *free_mib,
 			       const struct guest *guest, uint64_t excluded, int64_t need_mib)
 {

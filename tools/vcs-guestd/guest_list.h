@@ -31,18 +31,22 @@
 enum guest_state {
 	GUEST_UNASSIGNED,
 	GUEST_ASSIGNED,		/* the host must define the guest from its guest file */
-	GUEST_INCOMING,		/* like ASSIGNED, but QEMU may already be running */
+	/* Like GUEST_ASSIGNED, but QEMU may already be running on the host. */
+	GUEST_INCOMING,
 	/* In the following states, libvirt on the guest's host has the authoritative definition. */
 	GUEST_STOPPED,
 	GUEST_RUNNING,
-	GUEST_MIGRATING,	/* if guest.peer is 0, the migration has failed */
-	GUEST_STOPPING,		/* being shut down for a restart on another host */
+	/* The guest is migrating to guest.peer. If guest.peer is 0, the migration has failed. */
+	GUEST_MIGRATING,
+	/* The guest is being shut down so that it can restart on another host. */
+	GUEST_STOPPING,
 	GUEST_STATES
 };
 
 /* Why a guest left its previous host (the node in guest.from). */
 enum move_reason {
-	MOVE_DISCOVERED,	/* not moved since it was discovered or last shut down */
+	/* The guest has not moved since it was discovered or last shut down. */
+	MOVE_DISCOVERED,
 	MOVE_HOST_FAILED,
 	MOVE_HOST_LEFT,
 	MOVE_MIGRATED,
@@ -62,7 +66,8 @@ struct guest {
 	uint64_t unchecked;		/* hosts yet to report whether they run the guest */
 	uint64_t failed_on;		/* hosts that failed to define or start the guest */
 	uint32_t seq;			/* incremented when @host, @peer or @state changes */
-	uint32_t host, peer;		/* node IDs, or 0; @peer is the migration target */
+	/* Node IDs of the guest's host and of its migration target. 0 means none. */
+	uint32_t host, peer;
 	uint32_t state;
 	uint32_t last_host;		/* last host on which the guest was defined, or 0 */
 	/*
@@ -76,11 +81,13 @@ struct guest {
 	uint32_t crashes;
 	uint8_t want_running;
 	uint8_t reserved;		/* the guest's memory is reserved on @host */
-	uint8_t starting;		/* @host may start QEMU, but has not reported it running */
+	/* @host has permission to start QEMU, but has not yet reported that QEMU is running. */
+	uint8_t starting;
 	uint8_t interrupted;		/* @last_host failed while the guest was GUEST_RUNNING */
 	uint8_t direct_io;		/* a disk uses O_DIRECT, now or at the next start */
 	uint8_t paused;			/* paused by @host because direct I/O is unsafe */
-	uint8_t removed;		/* removal requested; @host must erase the guest file */
+	/* The guest is being removed, so @host must erase the guest file. */
+	uint8_t removed;
 };
 
 struct host {
@@ -148,7 +155,11 @@ enum guest_msg_kind {
 struct guest_msg {
 	uint32_t magic;
 	uint32_t kind;
-	uint64_t tag;	/* per-sender sequence number; recovery_seq in GMSG_SYNC_* */
+	/*
+	 * The sender's sequence number for this message. In a GMSG_SYNC_* message, this field holds
+	 * the sequence number of the recovery instead.
+	 */
+	uint64_t tag;
 	uint64_t time;	/* seconds since the epoch */
 	uint64_t number;
 	union {
@@ -208,11 +219,13 @@ struct nodeids {
 };
 
 struct recovery {
-	uint64_t number;	/* recovery sequence number; 0 if none is in progress */
+	/* Sequence number of the recovery, or 0 if no recovery is in progress. */
+	uint64_t number;
 	uint64_t time;
 	bool needs_sync;	/* this member is joining and receives the guest list */
 	bool sending;		/* this member has messages left to send */
-	unsigned int slot;	/* next slot to send: hosts, then guests */
+	/* Index of the next slot to send. The host slots come first, then the guest slots. */
+	unsigned int slot;
 	struct nodeids members, left, failed;
 };
 

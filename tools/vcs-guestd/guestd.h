@@ -15,7 +15,8 @@ struct job_context {
 	char address[INET6_ADDRSTRLEN + 2];	/* address of job.target, in URI syntax */
 	unsigned int link;		/* cluster link that carries the migration data */
 	char data_address[INET6_ADDRSTRLEN + 2];	/* address of job.target on @link */
-	char direct_io_error[TEXT_SIZE];	/* JOB_ADD: why direct I/O is unsafe, or empty */
+	/* For JOB_ADD, the reason why direct I/O is unsafe. Empty if direct I/O is safe. */
+	char direct_io_error[TEXT_SIZE];
 	int client;			/* socket of the client that requested the job */
 };
 
@@ -37,8 +38,13 @@ struct event {
 		EVENT_LIVE_CHANGE,	/* a domain's live XML or firmware state changed */
 		EVENT_LIBVIRT_STATUS,
 	} kind;
-	struct job_context *ctx;	/* the finished job; freed by the main thread */
-	char text[TEXT_SIZE];		/* guest name; for EVENT_LIBVIRT_STATUS, an error or "" */
+	/* For EVENT_JOB_DONE, the finished job, which the main thread must free. */
+	struct job_context *ctx;
+	/*
+	 * The name of the guest. For EVENT_LIBVIRT_STATUS, this is instead an error message, which
+	 * is empty if libvirt is usable.
+	 */
+	char text[TEXT_SIZE];
 };
 
 /* Creates the event pipe and returns its read end. Exits on failure. */

@@ -13,7 +13,8 @@
 #include "guestd.h"
 
 #define CONF_DIR	"/etc/vcs"
-#define TIMEOUT_MS	10000	/* how long to retry; enough for a daemon restart */
+/* How long the hook keeps retrying, which is long enough for the daemon to restart. */
+#define TIMEOUT_MS	10000
 #define RETRY_US	200000
 
 #define NOT_LISTED	"the guest is managed, but not in the guest list: see \"vcsctl guest list\""

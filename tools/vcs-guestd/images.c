@@ -34,7 +34,11 @@ struct qcow2_header {
 
 /* A position in the backing chain of a disk. */
 struct chain {
-	xmlNode *element;	/* <disk> or <backingStore>; NULL if @path is from a qcow2 header */
+	/*
+	 * The <disk> or <backingStore> element that names @path. NULL if @path was read from a
+	 * qcow2 header instead.
+	 */
+	xmlNode *element;
 	unsigned int depth;
 	char path[PATH_MAX];
 };
@@ -374,8 +378,8 @@ bool images_check_before_boot(const struct shared_mounts *shared, const char *na
 }
 
 /*
- * Returns true if the failed @host held no lock on the image of @disk, which means that the guest
- * had switched to another image. Returns false if the locks are unknown, or if
+ * Checks whether the guest had switched @disk to another image before @host failed. Returns true if
+ * @host held no lock on the image. Returns false if the locks are unknown, or if
  * disk_check_not_stale() will reject the disk anyway.
  */
 static bool image_was_replaced(const struct shared_mounts *shared, const char *name, xmlNode *disk,

@@ -19,7 +19,8 @@
 #define URI_SIZE		256
 #define HOST_RESERVE_DIVISOR	10	/* 1/10 of the memory is reserved for the host */
 #define DRY_RUN_SCHEME		"vcs-dry-run"
-#define DRY_RUN_ATTEMPTS	8	/* see migration_error_may_be_masked() */
+/* How often to try a migration dry run if migration_error_may_be_masked(). */
+#define DRY_RUN_ATTEMPTS	8
 /* The XML namespace of the element that JOB_PAUSE adds to the metadata of the running domain. */
 #define PAUSE_MARK_URI		"urn:vcs:guestd:paused"
 
@@ -170,7 +171,8 @@ static bool define_domain_with_live_images(struct worker *w, const char *xml, co
 /* The persistent and live XML definitions of a guest. */
 struct definitions {
 	char *persistent;
-	char *live;		/* equal to @persistent unless @running */
+	/* The XML of the running domain, or the same text as @persistent if @running is false. */
+	char *live;
 	bool running;
 	struct timespec time;	/* coarse wall-clock time just before @live was read */
 };
@@ -447,8 +449,8 @@ static bool xml_has_current_disks(const struct guest *guest, const struct guest 
 }
 
 /*
- * Returns the XML to define on a new host: the guest file @file if it lists the current disks.
- * Otherwise, returns the local libvirt definition @own if @own lists the current disks and the
+ * Chooses the XML from which a new host defines the guest. The XML must list the current disks. The
+ * guest file @file is preferred. The local libvirt definition @own is the fallback, but only if the
  * guest is @running on this host. Returns NULL if neither qualifies.
  */
 static const char *choose_domain_xml(const struct guest *guest, const struct guest *header,
@@ -593,9 +595,11 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 }
 
 /*
+ * Returns true if libvirt's last error may be hiding the real cause of a failed migration.
+ *
  * After a failed migration, libvirtd closes its connection to the target. In libvirt 9.0, an end of
- * file during that close replaces the original error. On a busy host, this affected 3 of 14
- * failed migrations over ssh.
+ * file during that close replaces the original error. On a busy host, this affected 3 of 14 failed
+ * migrations over ssh.
  */
 static bool migration_error_may_be_masked(void)
 {

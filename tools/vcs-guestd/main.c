@@ -29,7 +29,8 @@ enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_CLAIM, FD_COUNT };
 static struct node node;
 static struct vcs_listener *listener;
 static struct job_context job_template = { .scheme = "qemu+ssh" };
-static uint64_t done_seq;	/* finished recovery not yet reported to the kernel, or 0 */
+/* Sequence number of a recovery whose completion must still be reported to the kernel, or 0. */
+static uint64_t done_seq;
 static bool is_rejected;	/* the group has rejected this node */
 
 static const char usage_text[] = "usage: vcs-guestd [-f] [-l LINK] [-s SCHEME] CLUSTER\n"

@@ -171,7 +171,8 @@ static void request_broadcast_or_reject(struct node *node, struct request *req)
 	else if (kind == GMSG_CLAIM && guest->state == GUEST_STOPPING)
 		request_fail(node, req, "%s is being shut down by a drain, and cannot migrate",
 			     guest->name);
-	else if (req->msg.guest.direct_io && !node->self.direct_io_granted) /* safety.rst, D5 */
+	/* Delay or refuse the start while direct I/O is not granted (safety.rst, D5). */
+	else if (req->msg.guest.direct_io && !node->self.direct_io_granted)
 		request_fail_if_direct_io_denied(node, req);
 	else if (msg_would_be_accepted(guest, nodeid, kind) && node_broadcast(node, &req->msg))
 		req->tag = req->msg.tag;

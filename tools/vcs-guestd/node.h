@@ -16,7 +16,8 @@
  */
 #define DIRECT_IO_WAIT_MS	3000
 
-#define JOBS_MAX	16	/* limit on concurrent jobs, below libvirtd's 20 worker threads */
+/* Maximum number of concurrent jobs, chosen to stay below libvirtd's 20 worker threads. */
+#define JOBS_MAX	16
 #define REQUESTS_MAX	64
 
 struct job {
@@ -24,7 +25,8 @@ struct job {
 	struct guest guest;
 	uint32_t target;		/* target node of JOB_MIGRATE or JOB_CHECK_MIGRATION */
 	uint32_t slot;			/* index of @guest in the guest list */
-	bool storage_failed;		/* input to JOB_QUERY: the last scan found failed storage */
+	/* Input to JOB_QUERY. True if the last scan found a failed filesystem. */
+	bool storage_failed;
 
 	/* The remaining fields are the results of the job. */
 	char error[TEXT_SIZE];		/* empty on success */
@@ -37,26 +39,32 @@ struct job {
 		char load_error[TEXT_SIZE];	/* error for an unreadable guest file, or empty */
 		char unlisted[TEXT_SIZE];	/* names of the unmanaged domains that use GFS2 */
 		size_t nr_files;
-		struct guest *files;	/* guest file headers; freed by node.c */
+		/* The headers of the guest files that the scan found. node.c frees the array. */
+		struct guest *files;
 	} scan;
 };
 
 /* This host's private state for one guest. */
 struct local_guest {
-	struct guest last_seen;	/* previous guest list entry, to detect changes */
+	/* Copy of the guest's previous entry in the guest list, used to detect changes. */
+	struct guest last_seen;
 	struct local_status status;
 	bool info_valid;	/* status.info is current, or a JOB_QUERY is refreshing it */
 	bool job_running;	/* a job other than JOB_MIGRATE is running */
 	bool migrating;		/* a JOB_MIGRATE is running */
-	uint64_t tag;		/* tag of our in-flight message about this guest, or 0 */
-	uint64_t recheck_ms;	/* when to query libvirt and retry failed jobs, or 0 */
+	/* Tag of this host's undelivered message about the guest, or 0 if there is none. */
+	uint64_t tag;
+	/* Time at which to query libvirt again and retry failed jobs, or 0 if not scheduled. */
+	uint64_t recheck_ms;
 	uint64_t seq_ms;	/* when guest.seq last changed */
-	uint64_t incoming_ms;	/* until this time, a QEMU start is an incoming migration */
+	/* Until this time, a start of QEMU is treated as an incoming migration. */
+	uint64_t incoming_ms;
 };
 
 /* A client request. The reply is sent once @msg has been applied to the guest list. */
 struct request {
-	int id;			/* client ID for node_ops.reply(); 0 if the slot is free */
+	/* The client's ID, which is passed to node_ops.reply(). 0 marks a free slot. */
+	int id;
 	uint64_t tag;
 	uint64_t start_ms;
 	struct guest_msg msg;
@@ -102,11 +110,14 @@ struct node {
 	struct recovery recovery;
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
-	/* why direct I/O is needed but not allowed, or empty */
+	/* Why a guest that needs direct I/O may not use it. Empty if there is no such problem. */
 	char direct_io_error[TEXT_SIZE];
 	uint64_t direct_io_error_ms;	/* when @direct_io_error was first set, or 0 */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
-	/* last scan result; .files lists the guests that have not been broadcast yet */
+	/*
+	 * The result of the last scan. scan.files lists only the guests that this host has not yet
+	 * announced to the group.
+	 */
 	struct host_scan scan;
 	uint32_t scan_removals;
 	uint64_t next_scan_ms;

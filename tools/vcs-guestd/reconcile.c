@@ -76,7 +76,10 @@ static struct step reconcile_arriving_guest(const struct guest *guest,
 		return migration_peer_is_gone(guest, status) ?
 			       pick_job_if_needed(status, JOB_DESTROY) :
 			       NO_STEP;
-	/* libvirt's shutoff reason may be stale, so use it only if we just defined the domain. */
+	/*
+	 * libvirt's shutoff reason may be left over from an earlier run, so report the reason only
+	 * if this host has just defined the domain.
+	 */
 	if (!has_qemu_process(status) && (guest->peer || guest->state == GUEST_INCOMING))
 		return SEND_EXITED(defined && guest->state == GUEST_INCOMING ? status->info.state :
 				   DOMAIN_ABSENT);

@@ -43,12 +43,15 @@ struct local_status {
 	struct domain_info info;
 	/* bitmap of the jobs that were started since guest.seq last changed, and have not failed */
 	unsigned int done;
-	unsigned int failed;		/* JOB_BIT()s of failed jobs, not to be retried yet */
+	/* Bitmap of the jobs that have failed and must not be retried yet. */
+	unsigned int failed;
 	uint64_t migration_failed;	/* hosts to which a migration has failed */
 	uint64_t age_ms;		/* time since guest.seq changed */
-	uint32_t unsaved;		/* this host's value for guest.unsaved, from JOB_SAVE */
+	/* The result of the last JOB_SAVE, which this host reports as guest.unsaved. */
+	uint32_t unsaved;
 	bool terminated;		/* QEMU has reported SIGTERM since its last start */
-	bool may_shut_down;		/* a drain may shut this guest down (set by the admin) */
+	/* The administrator has allowed a drain to shut this guest down. */
+	bool may_shut_down;
 	char error[TEXT_SIZE];
 };
 
@@ -65,7 +68,8 @@ struct self {
 struct step {
 	enum job_kind job;
 	enum guest_msg_kind msg;
-	uint32_t number;	/* argument: guest_msg.number, or the migration target's ID */
+	/* The value for guest_msg.number or, for a migration job, the node ID of the target. */
+	uint32_t number;
 };
 
 struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,

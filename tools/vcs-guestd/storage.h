@@ -44,8 +44,9 @@ bool path_is_on_failed_fs(const struct shared_mounts *shared, const char *path);
 #define STORE_DIR	"vcs-guests"
 
 /*
- * Sets @path to the guest file of @name. Returns the number of filesystems that have such a file.
- * If no file was found but a lookup failed with an I/O error, returns 1.
+ * Looks for the guest file of @name, and stores its path in @path. Returns the number of
+ * filesystems that have such a file. If no file was found but a lookup failed with an I/O error,
+ * returns 1.
  */
 int store_find_guest_file(const struct shared_mounts *shared, const char *name, char *path);
 /* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
@@ -54,7 +55,10 @@ bool store_scan_guest_files(const struct shared_mounts *shared, struct host_scan
 /* Reads a guest file. Fills in @header, and returns the XML (to be freed) or NULL on failure. */
 char *store_read_guest_file(const struct shared_mounts *shared, const char *name,
 			    struct guest *header, char *error);
-/* Returns all guest files except that of @name as one string to be freed; NULL if out of memory. */
+/*
+ * Concatenates the guest files of all guests except @name. Returns a string that the caller frees,
+ * or NULL if out of memory.
+ */
 char *store_read_other_guests(const struct shared_mounts *shared, const char *name);
 /*
  * Sets @directory to the directory that holds the guest file of @name. If there is no such file,
@@ -162,8 +166,10 @@ bool images_check_before_boot(const struct shared_mounts *shared, const char *na
 			      char *error);
 /*
  * Returns true if the guest had switched to another image before @host failed, that is, @host was
- * no longer writing to an image that the guest file @xml marks as open. Ignores the disks that the
- * mtime checks will reject, because their error message can name the new image.
+ * no longer writing to an image that the guest file @xml marks as open.
+ *
+ * Disks that the mtime checks will reject are left to those checks, which give a better error
+ * message: they can name the new image.
  */
 bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
 			  uint32_t host);

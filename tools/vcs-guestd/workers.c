@@ -10,7 +10,8 @@
 #include "lib/log.h"
 #include "guestd.h"
 
-static struct vcs_group_member members[HOSTS_MAX];	/* group members; main thread only */
+/* The members of the group. Only the main thread accesses this array. */
+static struct vcs_group_member members[HOSTS_MAX];
 
 void workers_set_members(const struct vcs_change *change)
 {

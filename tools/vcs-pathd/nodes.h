@@ -11,16 +11,22 @@
 #define NODES_MAX	2048
 
 /*
- * All members, and all entries of the nodelist, so a node may appear twice. Removed nodes are
- * included because their keys may remain on a disk: a node that leaves cannot unregister its key
- * from a path that has failed.
+ * The members of a cluster, together with the entries of its nodelist. A node may thus appear
+ * twice.
+ *
+ * Removed nodes are included because their keys may remain on a disk: a node that leaves cannot
+ * unregister its key from a path that has failed.
  */
 struct node_set {
-	bool has_nodelist;	/* false with corosync: the kernel then knows only the members */
+	/* False if the kernel knows only the members and has no nodelist, as with corosync. */
+	bool has_nodelist;
 	size_t nr;
 	struct node {
 		uint32_t nodeid;
-		/* 0 if this entry is from the nodelist, not the view */
+		/*
+		 * Generation in which the member joined, or 0 if this entry comes from the
+		 * nodelist.
+		 */
 		uint64_t joined_generation;
 	} nodes[NODES_MAX];
 };

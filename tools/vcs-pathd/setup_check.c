@@ -166,9 +166,9 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 	if (!disk_query_key_persistence(disk->id, paths))
 		return PROBLEM_KEYS_VOLATILE;
 	/*
-	 * With two nodes and one SCSI path, the lease is not renewed during a fence. The
-	 * outstanding PREEMPT keeps vcs_reserve from probing the only path, and the surviving node
-	 * alone is not a majority.
+	 * Warn about a two-node cluster with only one SCSI path, where the lease is not renewed
+	 * during a fence. The outstanding PREEMPT keeps vcs_reserve from probing the only path, and
+	 * the surviving node alone is not a majority.
 	 */
 	file_read_line(votes, sizeof(votes), "/sys/cluster/%s/expected_votes", disk->cluster);
 	if (!strcmp(votes, "2") && disk->key & VCS_RESERVE_KEY_LEASE && paths->nr == 1 &&

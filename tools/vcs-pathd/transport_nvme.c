@@ -154,7 +154,10 @@ static int nvme_acquire(int fd, uint32_t action, uint64_t key, uint64_t victim)
 			     key, victim);
 }
 
-/* Some controllers report a conflict if another host has already taken the reservation. */
+/*
+ * Take the reservation. Some controllers report a conflict if another host has already taken it, so
+ * a conflict counts as success if the reservation has the right type and @key is registered.
+ */
 static int nvme_reserve(int fd, uint64_t key)
 {
 	int err = nvme_acquire(fd, ACTION_ACQUIRE, key, 0);

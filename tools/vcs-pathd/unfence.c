@@ -243,8 +243,9 @@ static bool register_key(struct attempt *attempt)
 }
 
 /*
- * Return true if this node's key is already on the disk, so that another node could fence this node
- * now. Fences ignore a disk that is still being added to the cluster (reserve.rst, R3).
+ * Return true if another node could fence this node on this disk now. That requires that this
+ * node's key is already on the disk. It also requires that the disk has been fully added to the
+ * cluster, because fences ignore the disk until then (reserve.rst, R3).
  */
 static bool own_key_can_be_preempted(const struct attempt *attempt)
 {

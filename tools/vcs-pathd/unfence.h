@@ -7,8 +7,10 @@
 
 enum unfence_result {
 	UNFENCE_DONE,
-	UNFENCE_WAITING,	/* nothing on the disk has changed */
-	UNFENCE_FAILED,		/* a REGISTER was sent, so do not retry at once */
+	/* Unfencing has not succeeded yet, and has changed nothing on the disk. */
+	UNFENCE_WAITING,
+	/* Unfencing failed after a REGISTER was sent, so wait before retrying. */
+	UNFENCE_FAILED,
 };
 
 /*

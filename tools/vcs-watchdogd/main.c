@@ -47,7 +47,7 @@ static int watchdog = -1;
 static bool is_virtual;
 static atomic_bool test_requested;
 
-/* Returns "" if the watchdog is running, or else why it cannot be started. */
+/* Starts the watchdog unless it is running. Returns "" on success, or else an error message. */
 static const char *ensure_watchdog_running(void)
 {
 	const char *problem = PROBLEM_VIRTUAL;
