@@ -18,7 +18,8 @@
 #include <uapi/linux/vcs.h>
 
 struct vcs_disk {
-	char name[VCS_DISK_NAME_MAX + 1];	/* empty if the entry is invalid */
+	/* The name of the disk, or an empty string if the entry is invalid. */
+	char name[VCS_DISK_NAME_MAX + 1];
 	enum vcs_disk_state state;
 };
 

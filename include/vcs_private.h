@@ -10,12 +10,13 @@
 
 /**
  * struct vcs_nodelist - a nodelist that can be changed while the cluster is running
- * @config_version: 0 for the initial, hand-written nodelist; odd while a change is in progress
+ * @config_version: version of the nodelist. The initial, hand-written nodelist has version 0. The
+ *                  version is odd while a change is in progress.
  * @two_node: either of two nodes may continue alone after fencing the other
  * @fence_delay_ms: with @two_node, the fence delay that lets the node with the lower ID win a fence
- *                  race; 0 means the delay from the join options
- * @failure_timeout_ms: how long a node's heartbeats may be absent; 0 means the timing from the join
- *                      options
+ *                  race. If this is 0, the delay from the join options applies.
+ * @failure_timeout_ms: how long a node's heartbeats may be absent before the node is considered
+ *                      failed. If this is 0, the join options determine the timeout.
  * @nr_keys: 2 while both the old and the new key are accepted, otherwise 1
  * @nr_nodes: number of entries in @nodes
  * @user_data_len: length of @user_data
@@ -25,7 +26,8 @@
  *             field once all nodes have stored the data
  * @local: state of the local node; set only by &vcs_nodelist_ops.get
  * @local.nodeid: local node ID
- * @local.stored: config_version of the nodelist on disk, plus 1; 0 if there is none
+ * @local.stored: one more than the config_version of the nodelist that is stored on disk, or 0 if
+ *                no nodelist is stored
  * @local.has_key: the key has changed since the join, and @local.key holds the new key
  * @local.key: the cluster key; secret
  * @local.blob_len: length of @local.blob; 0 if user space should not store this nodelist
@@ -55,7 +57,8 @@ struct vcs_nodelist {
  * struct vcs_nodelist_blob - the stored nodelist, as passed to join()
  * @data: the last stored serialized nodelist, which overrides the nodes of the join request; wiped
  *        after join()
- * @len: length of @data; if 0, the join request's own nodes serve as the stored nodelist
+ * @len: length of @data. If this is 0, the nodes in the join request are treated as the stored
+ *       nodelist.
  *
  * The pointer in struct vcs_join_args is NULL if user space does not store nodelists.
  */

@@ -90,8 +90,9 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
-	 * If the tick work is already due by @next, do not rearm it; it will reschedule itself. Do
-	 * rearm overdue work, which can occur because jiffies stop during system suspend.
+	 * If the tick work is already scheduled to run by @next, leave it alone: the work
+	 * reschedules itself when it runs. But rearm the work if it is overdue, which can happen
+	 * because jiffies stop during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
@@ -411,7 +412,9 @@ static void bridge_send_leave_request(struct ub_bridge *bridge, enum vcs_leave_h
 {
 	bool wait, acked;
 
-	/* Take cmd_lock to wait for any running CLAIM, which may briefly clear bridge->sk. */
+	/*
+	 * Take cmd_lock to wait for any running CLAIM command, which may briefly clear bridge->sk.
+	 */
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	ub_queue_leave(&bridge->state, how == VCS_LEAVE_HOW_CLEAN ?

@@ -42,20 +42,23 @@ struct ub_bridge {
 	char *options;			/* join options to pass to the daemon */
 
 	struct mutex cmd_lock;		/* serializes the daemon's commands */
-	bool dead;			/* the bridge is stopped; set under @cmd_lock and @lock */
+	/* True once the bridge is stopped. Setting it requires both @cmd_lock and @lock. */
+	bool dead;
 
 	struct mutex lock;		/* protects the following fields, except @tick */
 	struct ub_state state;
 	struct sock *sk;		/* the daemon's socket (reference held), or NULL */
 	u32 portid;
-	/* why the daemon was lost; NULL once the loss has been reported to the core */
+	/* Why the daemon was lost. Reset to NULL once the loss has been reported to the core. */
 	const char *lost_reason;
-	bool resend_needed;		/* a send failed with -ENOMEM; @tick must retry it */
+	/* Sending a request failed with -ENOMEM, so the @tick work must retry. */
+	bool resend_needed;
 	u32 saved_state_len;
 	u8 *saved_state;		/* data from the daemon's last STORE command */
 
 	struct delayed_work tick;
-	u64 next_tick_ms;		/* when @tick expires; U64_MAX if not scheduled */
+	/* When the @tick work will run, or U64_MAX if it is not scheduled. */
+	u64 next_tick_ms;
 	struct completion leave_done;
 };
 

@@ -134,7 +134,10 @@ static struct ub_bridge *ub_find_bridge(struct genl_info *info)
 	return bridge;
 }
 
-/* Identify the owning daemon by its socket's address, which is unique while we hold @sk. */
+/*
+ * Return an ID for the daemon with socket @sk. The ID is the socket's address, which stays unique
+ * while a reference to @sk is held.
+ */
 static u64 ub_owner_id(const struct sock *sk)
 {
 	return (unsigned long)sk;
@@ -208,9 +211,9 @@ static int fill_join_info_attrs(struct sk_buff *skb, struct ub_bridge *bridge)
 }
 
 /*
- * Return the buffer size for the CLAIM reply. Keep the buffer small, because a daemon often
- * restarts while memory is low. saved_state_len cannot change here, because STORE also runs under
- * cmd_lock.
+ * Return the buffer size for the CLAIM reply. The size is calculated from the actual contents,
+ * because a daemon often restarts while memory is low, when a large allocation could fail. The
+ * caller holds cmd_lock, so a STORE command cannot change saved_state_len in the meantime.
  */
 static size_t ub_claim_reply_size(const struct ub_bridge *bridge, const struct vcs_view *view)
 {
@@ -410,9 +413,9 @@ put_view:
 }
 
 /*
- * If the daemon that sent CLAIM is already the owner, disconnect the daemon first, which suspends
- * the cluster. Such a daemon is resynchronizing, so its old cookie must become invalid, and pending
- * requests must be sent again.
+ * Disconnect the daemon that sent CLAIM if it already owns the bridge. Disconnecting suspends the
+ * cluster. An owner sends CLAIM again in order to resynchronize, so its old cookie must become
+ * invalid, and the pending requests must be sent again.
  */
 static void disconnect_sender_if_owner(struct ub_bridge *bridge, struct sk_buff *skb)
 {
@@ -793,7 +796,7 @@ static int ub_cmd_deliver_msg(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      ub_attr_u32(info, VCS_UB_A_FROM), nla_data(data),
 			      nla_len(data));
-	/* Treat an unparsable message (-EPROTO) as delivered, because all nodes ignore it. */
+	/* Count a malformed message (-EPROTO) as delivered: every node ignores that message. */
 	if (err && err != -EPROTO)
 		return ub_extack_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);

@@ -23,15 +23,18 @@ struct ub_error {
 };
 
 struct ub_request {
-	u64 seq;		/* 0 if the slot is free */
+	/* Sequence number of the request, or 0 if this slot is free. */
+	u64 seq;
 	enum vcs_ub_cmd cmd;
-	bool ready;		/* ready to send; a FENCED request must wait for the fence result */
-	bool sent;		/* was sent to the current owner */
+	/* The request may be sent. For FENCED, this is false until the fence result is known. */
+	bool ready;
+	bool sent;		/* the request has been sent to the current owner */
 	u64 generation;		/* SUBMIT: generation of the view in which to deliver the message */
 	u64 incarnation;	/* FENCED: incarnation of the fence target */
 	u64 fence_cookie;
 	u32 nodeid;
-	u32 value;		/* FENCED: the result; LEAVE: enum vcs_ub_how */
+	/* The fence result in a FENCED request, or an enum vcs_ub_how in a LEAVE request. */
+	u32 value;
 	u32 len;		/* SUBMIT: length of @data */
 	u8 data[VCS_USERBRIDGE_DATA_MAX];
 };
@@ -53,17 +56,22 @@ struct ub_state {
 
 	/* The latest view that the core has accepted from the daemon. */
 	struct vcs_uuid uuid;
-	u64 generation;		/* 0 before the first view */
+	/* Generation of that view, or 0 if there is no view yet. */
+	u64 generation;
 	u64 position;		/* number of messages delivered in this view */
 	u64 proposed;		/* generation of the view being published, or 0 */
 
 	u64 last_seq;
 	bool submit_blocked;	/* the core is waiting for free SUBMIT slots */
-	bool leaving;		/* LEAVE was queued; most commands are rejected */
+	/* A LEAVE request has been queued, so most of the daemon's commands are rejected. */
+	bool leaving;
 	struct ub_request requests[UB_REQUESTS_MAX];
 };
 
-/* Flags from ub_check_deadlines(): the daemon has timed out; the grace period has expired. */
+/*
+ * Flags that ub_check_deadlines() returns. UB_STALLED means that the daemon has timed out, and
+ * UB_GRACE_OVER means that the grace period has expired.
+ */
 #define UB_STALLED	(1U << 0)
 #define UB_GRACE_OVER	(1U << 1)
 
@@ -80,7 +88,10 @@ int ub_validate_resume_cmd(const struct ub_state *state,
 			   const struct vcs_uuid *uuid, u64 generation,
 			   struct ub_error *error);
 void ub_clear_suspended(struct ub_state *state);
-/* Return a flag for each expired deadline. UB_GRACE_OVER is returned once per suspension. */
+/*
+ * Check the daemon's timeout and the grace period. Returns a mask of UB_STALLED and UB_GRACE_OVER
+ * for those that have expired. UB_GRACE_OVER is returned only once per suspension.
+ */
 unsigned int ub_check_deadlines(struct ub_state *state, u64 now);
 /*
  * Return the time at which ub_check_deadlines() must next be called, or U64_MAX if there is no

@@ -63,7 +63,8 @@ struct lockspace {
 
 	struct mutex lock;			/* protects all fields below */
 	enum lockspace_state state;
-	bool join_reported;			/* also read without the lock */
+	/* The result of the join has been reported to the DLM. Also read without @lock. */
+	bool join_reported;
 	bool may_be_queried;			/* a peer may send DLM status queries */
 	bool leaving;
 
@@ -76,7 +77,8 @@ struct lockspace {
 	unsigned int nr_ready;
 };
 
-static DEFINE_MUTEX(lockspaces_lock);	/* protects the list, and serializes nodes.c */
+/* Protects the list of lockspaces, and serializes the calls into nodes.c. */
+static DEFINE_MUTEX(lockspaces_lock);
 static LIST_HEAD(lockspaces);
 
 static struct lockspace *to_lockspace(struct vcs_listener *listener)
@@ -169,9 +171,9 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 }
 
 /*
- * Fail the start() only if this node is still joining the lockspace, because an existing member
- * reboots if its start() fails. If members are incompatible, the failed start() of the joining
- * members is enough to abort the recovery.
+ * Fail the current start() if this node is still joining the lockspace. An existing member does not
+ * fail its start(), because it would then reboot. If members are incompatible, the failed start()
+ * of the joining members is enough to abort the recovery.
  */
 static void lockspace_fail_pending_join_locked(struct lockspace *ls, int error)
 {

@@ -12,8 +12,10 @@
 enum ls_message_type {
 	/* During a recovery: */
 	LS_MSG_SNAPSHOT = 1,	/* one or more of the sender's POSIX locks, for new members */
-	LS_MSG_READY,		/* no payload; the sender's DLM has all members' addresses */
-	LS_MSG_REFUSE,		/* no payload; the sender's DLM cannot use a new member's address */
+	/* The sender's DLM has the addresses of all members. This message has no payload. */
+	LS_MSG_READY,
+	/* The sender's DLM cannot use a new member's address. This message has no payload. */
+	LS_MSG_REFUSE,
 	/* Sent between recoveries; each message carries one lock: */
 	LS_MSG_LOCK,
 	LS_MSG_LOCK_WAIT,
@@ -55,7 +57,10 @@ static inline size_t ls_message_size(unsigned int nr_locks)
 void ls_message_set_header(struct ls_message_header *header, enum ls_message_type type);
 void ls_message_set_lock(struct ls_message *message, unsigned int index, const struct plock *lock);
 
-/* Returns the type and sets @nr_locks, or returns -EPROTO. @data need not be aligned. */
+/*
+ * Validate a message. Returns its type and sets *@nr_locks to the number of locks in it, or returns
+ * -EPROTO if the message is invalid. @data need not be aligned.
+ */
 int ls_message_parse(const void *data, size_t len, bool in_recovery, unsigned int *nr_locks);
 /*
  * Decode lock @index of a message from node @nodeid. The message must have passed

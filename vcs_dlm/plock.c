@@ -353,10 +353,13 @@ static bool request_can_be_undone_locked(struct plocks *plocks, const struct plo
 }
 
 /*
- * Detach a killed task from its request, so that the task can exit at once instead of waiting for
- * the request's delivery, which may be blocked until a fence completes. The lock owner may outlive
- * the task, so refuse to detach if undoing a lock request would also release other locks of that
- * owner. Returns true if the task no longer owns the request.
+ * Try to detach a killed task from its request. Returns true if the request continues without the
+ * task.
+ *
+ * Detaching lets the task exit at once instead of waiting for the request's delivery, which may be
+ * blocked until a fence completes. The lock owner may outlive the task, so a detached lock request
+ * is undone with an unlock. If that unlock would also release other locks of the owner, the task is
+ * not detached.
  */
 static bool request_detach_killed_task_locked(struct plocks *plocks, struct plock_request *request)
 {

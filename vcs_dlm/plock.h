@@ -21,7 +21,7 @@ struct plocks {
 	u64 last_id;
 	bool running;			/* true between recoveries */
 	bool shut_down;			/* plocks_shutdown() was called; local requests fail */
-	/* this node is joining, and builds @table from the other members' snapshots */
+	/* This node is joining, and builds @table from the other members' snapshots. */
 	bool needs_snapshots;
 	const struct plock *snapshot;	/* next lock to send to new members, or NULL */
 	struct ls_message message;	/* buffer for sending */

@@ -11,12 +11,14 @@
 /* A lock or a request for the bytes @start to @end, inclusive. Neither offset exceeds S64_MAX. */
 struct plock {
 	u64 number;		/* identifies the file */
-	u64 owner;		/* the VFS lock owner; unique only together with @nodeid */
+	/* The VFS lock owner. Owners on different nodes may have the same value. */
+	u64 owner;
 	u64 start;
 	u64 end;
 	u64 id;			/* identifies a request on its node */
 	u32 nodeid;
-	s32 pid;		/* for F_GETLK; -1 for an OFD lock */
+	/* The process ID that F_GETLK reports, or -1 for an open file description (OFD) lock. */
+	s32 pid;
 	bool exclusive;
 };
 

@@ -60,7 +60,8 @@ struct vcs_member {
  *        includes the tie-breaker is quorate with exactly half of @expected_votes.
  * @local_nodeid: ID of the local node, which is always in @members
  * @nr_members: number of entries in @members
- * @members: sorted by node ID, without duplicates; except for addresses, the same on every node
+ * @members: the members, sorted by node ID, without duplicates. The list is the same on every node,
+ *           but the members' addresses may differ.
  */
 struct vcs_view {
 	struct rcu_head rcu;
@@ -81,7 +82,8 @@ struct vcs_view {
 
 /**
  * struct vcs_recovery_id - identifies one recovery of a group
- * @seq: the same on all members; nonzero, and strictly increasing under one cluster UUID
+ * @seq: sequence number of the recovery. It is nonzero and the same on all members, and it strictly
+ *       increases for as long as the cluster UUID stays the same.
  *
  * The ID is wrapped in a structure so that the compiler rejects other numbers, such as a view's
  * generation.
@@ -103,7 +105,8 @@ struct vcs_recovery_id {
  *        change while the member is in the group, and is reused only after a recovery that reported
  *        the member's departure has finished. A new member gets the lowest unused number, from 0.
  * @joined: the member is new since the last finished recovery, and has no group state yet
- * @withdrawn: the member has departed with vcs_listener_withdraw(); its node may still be running
+ * @withdrawn: the member departed by calling vcs_listener_withdraw(), so its node may still be
+ *             running
  * @hostname: the node's host name without the domain, for log messages; empty if the local node has
  *            not received the name yet
  * @addr: the node's cluster address, as in &struct vcs_member; AF_UNSPEC for a departed member
@@ -130,9 +133,9 @@ struct vcs_group_member {
  * @members: the group's members, sorted by node ID
  * @local: the local node's entry in @members
  * @left: members that unregistered cleanly and left nothing to recover
- * @failed: members whose state needs recovery; these members can no longer access that state. A
- *          node that has withdrawn and registered again is in both @failed and @members, with two
- *          slots.
+ * @failed: departed members whose state needs recovery. These members can no longer access that
+ *          state. A node that has withdrawn and registered again is in both @failed and @members,
+ *          with two slots.
  * @nr_members: number of entries in @members
  * @nr_left: number of entries in @left
  * @nr_failed: number of entries in @failed
@@ -206,14 +209,14 @@ struct vcs_listener_ops {
  * @cluster: name of the cluster
  * @name: group name, shown to administrators and unique on this node; up to VCS_LISTENER_NAME_MAX
  *        characters from ``[A-Za-z0-9._:-]``
- * @level: recovery order; must match on all members. After a node failure, a group gets its start()
- *         only after the lower-level groups that lost the same node have recovered. A
- *         VCS_LEVEL_OBSERVER listener belongs to no group, and neither waits for nor delays a
- *         recovery. All other listeners are stateful: they hold state that the surviving members
- *         must recover.
+ * @level: determines the order in which groups recover, and must be the same on all members. After
+ *         a node failure, a group gets its start() only after the lower-level groups that lost the
+ *         same node have recovered. A VCS_LEVEL_OBSERVER listener belongs to no group, and neither
+ *         waits for nor delays a recovery. All other listeners are stateful: they hold state that
+ *         the surviving members must recover.
  * @storage_fence_ok: the members share nothing but storage, so storage fencing of a failed member
- *                    is sufficient; must match on all members. By default, power fencing is
- *                    required.
+ *                    is sufficient. All members must use the same value. By default, power fencing
+ *                    is required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
  *              writeback from their caches. With this flag, the listener is rejected if the cluster
  *              was joined with on_eviction=stop, by a process without permission to reboot the
@@ -265,8 +268,9 @@ int __must_check vcs_register_listener(struct vcs_listener *listener);
  * vcs_unregister_listener() - leave the group and unregister a listener
  * @listener: a listener; nothing happens if it is not registered
  *
- * Call this only after the consumer's last I/O has completed; a start may be in progress. The other
- * members see a clean leave. If there is state to recover, call vcs_listener_withdraw() first.
+ * Call this only after the consumer's last I/O has completed. The call is allowed while a start is
+ * in progress. The other members see a clean leave. If there is state to recover, call
+ * vcs_listener_withdraw() first.
  *
  * This function does not wait for other nodes. When it returns, no further callback begins, and
  * @listener may be freed. This function waits for a running callback, unless that callback is the
@@ -386,9 +390,10 @@ void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cau
  * @reason: human-readable reason for the cluster log, or NULL
  *
  * Returns immediately. Once the target is fenced, each of its groups gets a start() that reports it
- * as failed. A request may be repeated; if the target was only storage-fenced, a repeated request
- * asks for a power fence. A node that leaves cleanly before the request reaches the other members
- * is not fenced. If the target is the local node, it is evicted, and the other members fence it.
+ * as failed. A request may be repeated. If the target has only been storage-fenced, the repeated
+ * request asks for a power fence. A node that leaves cleanly before the request reaches the other
+ * members is not fenced. If the target is the local node, it is evicted, and the other members
+ * fence it.
  *
  * Context: Process context. May sleep. Allowed in a callback.
  * Return:

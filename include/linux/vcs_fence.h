@@ -16,9 +16,10 @@
  * @list: for use by the method while it holds the request
  * @cluster: valid until the attempt ends
  * @nodeid: node ID of the target
- * @incarnation: the target's incarnation; 0 means all past incarnations of the node
+ * @incarnation: the incarnation to fence, or 0 to fence all past incarnations of the node
  * @id: request ID, unique since vcs.ko was loaded
- * @timeout_ms: time after which the core records VCS_FENCE_UNKNOWN; begin() may reduce this value
+ * @timeout_ms: time limit for the attempt, after which the core records the result
+ *              VCS_FENCE_UNKNOWN. begin() may reduce this value.
  * @need_power_off: storage fencing is not sufficient; the target must be powered off
  * @delay_ms: how long the method must wait before fencing, so that the target survives if it and
  *            this node try to fence each other. Do not wait if the target is already off. Always 0

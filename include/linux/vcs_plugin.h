@@ -18,10 +18,11 @@ struct vcs_cluster;
 /**
  * struct vcs_join_info - what a joining node reports about its earlier incarnations
  * @load_id: random ID generated when vcs.ko was loaded; 0 if unknown
- * @prev_incarnations: two earlier incarnations of this node on the running kernel: [0] is the last
- *                     that became a member, [1] the last that tried to join; 0 if none. Do not
- *                     assume that any other incarnation has ended: a kernel that was restored from
- *                     a memory snapshot does not know the incarnations that ran after the snapshot.
+ * @prev_incarnations: two earlier incarnations of this node on the running kernel. Entry 0 is the
+ *                     last one that became a member, and entry 1 is the last one that tried to
+ *                     join. An entry is 0 if there is no such incarnation. Do not assume that any
+ *                     other incarnation has ended: a kernel that was restored from a memory
+ *                     snapshot does not know the incarnations that ran after the snapshot.
  * @machine_id: identifies the host; all zeroes if unknown
  * @drained: nonzero if the node's earlier member incarnations on this host have stopped all I/O,
  *           that is, they have no stateful listeners left

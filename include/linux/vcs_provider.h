@@ -27,7 +27,7 @@ struct vcs_nodelist_ops;
  *        provider that supports only one link should reject a nodelist with more links.
  * @nodeid: node ID; nonzero
  * @votes: quorum votes
- * @state: private to vcs_cman; all nodes of a join request are treated as active
+ * @state: private to vcs_cman. In a join request, all nodes are treated as active.
  * @has_stored: private to vcs_cman
  * @outdated: private to vcs_cman
  * @link_state: private to vcs_cman
@@ -47,8 +47,8 @@ struct vcs_nodelist_entry {
  * @options: the comma-separated key=value options that the core did not consume; never NULL. The
  *           provider must reject unknown options.
  * @key: the secret cluster key (VCS_KEY_LEN bytes), or NULL; the core wipes it after join()
- * @nodes: the nodelist as given, which may contain duplicate IDs or addresses; only with
- *         VCS_FEATURE_NODELIST; valid until join() returns
+ * @nodes: the nodelist from the request, if the provider has VCS_FEATURE_NODELIST. The list may
+ *         contain duplicate IDs or addresses, and is valid until join() returns.
  * @nr_nodes: number of entries in @nodes; 0 if no nodelist was given
  * @blob: private to vcs_cman
  */
@@ -68,7 +68,7 @@ struct vcs_join_args {
 
 /**
  * struct vcs_departed - a node that is no longer in the view
- * @incarnation: the incarnation that departed; 0 means all past incarnations of the node
+ * @incarnation: the incarnation that departed, or 0 for all past incarnations of the node
  * @nodeid: node ID
  * @reason: enum vcs_leave_reason
  */
@@ -81,8 +81,8 @@ struct vcs_departed {
 /**
  * struct vcs_view_update - a decided view, as published by a provider
  * @uuid: cluster UUID
- * @generation: the previous generation plus one, under the same @uuid; any value from 1 to U32_MAX
- *              in the first view that a node publishes
+ * @generation: sequence number of the view. The first view that a node publishes may have any value
+ *              from 1 to U32_MAX. Each later view under the same @uuid adds one.
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
  * @tie_breaker: ID of the node that decides an even split, or 0 if there is none. A view that
@@ -216,7 +216,7 @@ void vcs_unregister_provider(struct vcs_provider *provider);
 /**
  * vcs_set_local_node() - set the node ID with which this node will join
  * @cluster: the cluster being joined
- * @nodeid: node ID; may be 0 (not known yet) if this host runs only one node
+ * @nodeid: the local node ID. If the ID is not known yet and this host runs only one node, pass 0.
  *
  * Call this from join() before contacting any other node. After this call, no earlier incarnation
  * of the node on the running kernel has a stateful listener, or can register one. This guarantee
@@ -370,11 +370,12 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
 /**
  * vcs_provider_fence() - fence a node before the next view is decided (pre-quorum fencing)
  * @cluster: the provider's cluster; requires VCS_FEATURE_PREQUORUM_FENCE and a view
- * @nodeid: node ID of the target; must be a member unless @incarnation is 0
+ * @nodeid: node ID of the target. Unless @incarnation is 0, the target must be a member.
  * @incarnation: the member's incarnation, or 0 for all incarnations of the node that started before
  *               this call, whether members or not
  * @cookie: passed back to the fenced op
- * @delay_ms: fence delay that lets the target win a fence race; 0 if the target cannot fence us
+ * @delay_ms: time to wait before fencing, so that the target survives if both nodes try to fence
+ *            each other. Pass 0 if the target cannot fence this node.
  *
  * Tries each local fence method at most once. For each accepted call, the fenced op is called
  * exactly once, unless the leave op is called first. The fence is aborted and fails if the view
@@ -495,8 +496,8 @@ void vcs_report_unacked_leave(struct vcs_cluster *cluster);
 /**
  * vcs_provider_lost() - suspend the cluster while the provider is temporarily unavailable
  * @cluster: the provider's cluster
- * @grace_ms: time until the provider will report loss of quorum unless it recovers, or 0 if
- *            unknown; only shown to administrators
+ * @grace_ms: how long the provider will try to recover before it reports loss of quorum, or 0 if
+ *            unknown. The core only displays this value to administrators.
  * @reason: human-readable explanation, or NULL
  *
  * While the cluster is suspended, no listener starts, this node is treated as inquorate, and views

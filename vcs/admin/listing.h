@@ -31,7 +31,8 @@ enum vcs_format {
 };
 
 struct vcs_column {
-	struct attribute file;		/* sysfs file of this column; none if file.name is NULL */
+	/* The sysfs file for this column. If file.name is NULL, the column has no file. */
+	struct attribute file;
 	enum vcs_attr attr;
 	enum vcs_format format;
 	size_t offset;			/* offset of the value in the row */
@@ -53,7 +54,7 @@ struct vcs_provider_info {
 	u32 in_use;
 };
 
-/* not per cluster; copy() ignores @cluster */
+/* Providers do not belong to a cluster, so this listing's copy() ignores its cluster argument. */
 extern const struct vcs_listing vcs_provider_listing;
 extern const struct vcs_listing vcs_node_listing;
 extern const struct vcs_listing vcs_listener_listing;

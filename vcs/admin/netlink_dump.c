@@ -98,9 +98,9 @@ static int dump_report_saved_error(struct netlink_callback *cb)
 }
 
 /*
- * Call at the end of a dump's start(). Returns 0 if @allocated is true, that is, if the snapshot
- * was allocated. Otherwise returns -ENOMEM and frees the dump context, because netlink does not
- * call done() after a failed start().
+ * Finishes a dump's start() callback, freeing the dump context if the snapshot could not be
+ * allocated. Returns 0 if @allocated is true, otherwise -ENOMEM. The context must be freed here
+ * because netlink does not call done() after a failed start().
  */
 static int dump_ctx_free_if_alloc_failed(struct netlink_callback *cb, bool allocated)
 {

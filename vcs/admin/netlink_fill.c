@@ -39,7 +39,10 @@ static u32 first_suspect_nodeid_locked(struct vcs_cluster *cluster)
 	return index < view->nr_members ? view->members[index].nodeid : 0;
 }
 
-/* Writes the cluster's WAITING_FOR value, such as "quorum", to @text; "" if it is not waiting. */
+/*
+ * Writes what the cluster is waiting for, such as "quorum", to @text. Writes an empty string if the
+ * cluster is not waiting.
+ */
 static void get_cluster_wait_reason_locked(struct vcs_cluster *cluster, char *text)
 {
 	u32 suspect = first_suspect_nodeid_locked(cluster);

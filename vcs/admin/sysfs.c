@@ -29,7 +29,8 @@
 #include "sysfs.h"
 
 struct listing_dir {
-	struct kobject *kobj;		/* holds a reference; NULL if mkdir failed */
+	/* The directory, with a reference held, or NULL if it could not be created. */
+	struct kobject *kobj;
 	struct list_head items;
 	const struct vcs_listing *listing;
 	struct vcs_cluster *cluster;	/* argument for listing->copy() */
@@ -301,7 +302,8 @@ struct vcs_sysfs {
 	struct listing_dir dirs[ARRAY_SIZE(cluster_dirs)];
 	struct kobject *disks_dir;
 	u32 nr_disks;			/* number of @disks that exist as files */
-	struct disk_attr disks[];	/* length is VCS_DISKS_MAX, or 0 without a disk list */
+	/* Has VCS_DISKS_MAX entries if the cluster has a disk list, and none otherwise. */
+	struct disk_attr disks[];
 };
 
 struct cluster_attr {
@@ -461,12 +463,13 @@ static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr,
 }
 
 /*
- * Creates or removes files in disks/, so that there is one file per active disk. User space
- * interprets an empty directory to mean that the cluster has no disk list, and then allows
- * filesystems on disks that no reservation protects (reserve.rst, R1). The directory must therefore
- * never be empty if there is a disk list. During the join, an error in this function fails the
- * join. File 0 is never removed afterwards, because a disk list always has an active disk. If
- * creating a file fails after the join, the next vcs_sysfs_sync() retries.
+ * Creates or removes files in disks/, so that there is one file per active disk.
+ *
+ * If the cluster has a disk list, the directory must never be empty. User space would conclude that
+ * there is no disk list, and would allow filesystems on disks that no reservation protects
+ * (reserve.rst, R1). An error during the join therefore fails the join. File 0 is never removed
+ * after that, because a disk list always has an active disk. If creating another file fails later,
+ * the next vcs_sysfs_sync() retries.
  */
 static int disks_dir_sync(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
 {

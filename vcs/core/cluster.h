@@ -75,7 +75,7 @@ struct vcs_cluster {
 	const struct vcs_subsys *subsys[VCS_SUBSYS_MAX];
 	u32 nr_subsys;
 	bool may_load;			/* provider and fence method modules may be autoloaded */
-	/* the process that requested the join had permission to reboot the host */
+	/* The process that requested the join had permission to reboot the host. */
 	bool may_reboot;
 	bool joined_by_module;		/* joined with vcs_join_cluster(), not through netlink */
 
@@ -83,7 +83,8 @@ struct vcs_cluster {
 	struct rcu_head rcu;
 	/* entry in vcs_net.clusters or vcs_net.ended; protected by vcs_net.lock */
 	struct list_head node;
-	possible_net_t net;		/* no reference held; NULL once teardown is complete */
+	/* The network namespace, or NULL once teardown is complete. No reference is held. */
+	possible_net_t net;
 	struct mutex lock;
 
 	/* Fields used by core/ */
@@ -92,9 +93,11 @@ struct vcs_cluster {
 	u64 state_time_ns;		/* CLOCK_REALTIME of the last state change */
 	char state_reason[VCS_REASON_MAX + 1];
 	struct vcs_view __rcu *view;	/* current view; updates are protected by @lock */
-	struct vcs_view *spare_view;	/* preallocated; used if allocating a view fails */
+	/* A preallocated view, which is used if allocating the next view fails. */
+	struct vcs_view *spare_view;
 	u32 spare_members;		/* number of members that @spare_view can hold */
-	u32 local_nodeid;		/* 0 until the first view is installed; read locklessly */
+	/* The local node ID, or 0 until the first view is installed. Read without locking. */
+	u32 local_nodeid;
 	struct vcs_incarnation local;
 	struct vcs_log_ring *log;
 	struct vcs_notify notify;
@@ -115,12 +118,15 @@ struct vcs_cluster {
 	u32 nr_join_nodes;
 	u8 *blob;			/* serialized nodelist; wiped after the provider's join() */
 	u32 blob_len;
-	struct vcs_provider *provider;	/* holds a module reference; NULL while loading */
-	/* provider's private data; constant from join() to leave() */
+	/* The provider, with its module pinned. NULL while the module is being loaded. */
+	struct vcs_provider *provider;
+	/* The provider's private data, which does not change between join() and leave(). */
 	void *provider_data;
-	u32 detection_ms;		/* failure detection time, or 0; accessed locklessly */
+	/* The provider's failure detection time, or 0 if unknown. Accessed without locking. */
+	u32 detection_ms;
 	bool joining;			/* ops->join() is running */
-	bool provider_joined;		/* ops->join() succeeded; leave() must be called */
+	/* The provider's join() has succeeded, so teardown must call its leave(). */
+	bool provider_joined;
 
 	/* Fields used by membership/provider.c */
 	unsigned long *suspects;	/* bitmap of suspect members, indexed like view->members */
@@ -132,7 +138,8 @@ struct vcs_cluster {
 	bool provider_quorate;		/* quorum state last reported by the provider */
 	u64 quorate_generation;		/* view generation that @provider_quorate applies to */
 	ktime_t quorate_since;		/* when @quorate last became true */
-	u64 grace_ends_ms;		/* deadline for the provider to reconnect; 0 if unknown */
+	/* When the time for a lost provider to reconnect runs out, or 0 if that is unknown. */
+	u64 grace_ends_ms;
 	char quorum_reason[VCS_REASON_MAX + 1];
 
 	/* Fields used by membership/leave.c */
@@ -140,7 +147,7 @@ struct vcs_cluster {
 	struct completion leave_ready;	/* completed when a deferred leave can proceed */
 	enum vcs_leave_how leave_how;
 	const char *self_evict_reason;	/* why this node must evict itself, or NULL */
-	/* the leave is waiting for a state transfer or a GROUP_LEAVE */
+	/* A clean leave is postponed until a state transfer or a GROUP_LEAVE has completed. */
 	bool leave_deferred;
 	bool leaving;			/* teardown has begun; new listeners are rejected */
 	bool provider_calls_closed;	/* set during teardown to reject provider calls */
@@ -174,7 +181,10 @@ struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);
 /* Drops a reference; @cluster may be NULL. May sleep. */
 void vcs_cluster_put(struct vcs_cluster *cluster);
-/* Looks up a cluster, which may be joining or leaving, and takes a reference. NULL if not found. */
+/*
+ * Looks up a cluster by name, even one that this node is still joining or is leaving. Returns the
+ * cluster with a reference held, or NULL if there is none.
+ */
 struct vcs_cluster *vcs_cluster_get(struct net *net, const char *name);
 struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name);
 bool vcs_name_is_valid(const char *name);

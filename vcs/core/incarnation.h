@@ -12,7 +12,8 @@ struct vcs_cluster;
 struct vcs_incarnation {
 	struct list_head node;
 	u32 nodeid;			/* node ID; 0 if unknown */
-	bool may_do_io;			/* a stateful listener is registered */
+	/* a stateful listener is registered, and may be doing I/O */
+	bool may_do_io;
 	bool joined;			/* this incarnation is or was a cluster member */
 	bool superseded;		/* a newer incarnation has joined on this host */
 	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* see struct vcs_join_info */

@@ -16,7 +16,8 @@ struct vcs_log_entry {
 	u64 generation;
 	u32 nodeid;
 	u32 code;		/* enum vcs_log_code */
-	u32 count;		/* times this text was logged recently, including this entry */
+	/* How often this text was logged recently, including this entry. */
+	u32 count;
 	char text[VCS_TEXT_MAX + 1];
 };
 

@@ -12,15 +12,19 @@ enum vcs_on_eviction {
 	VCS_ON_EVICTION_STOP,
 	VCS_ON_EVICTION_REBOOT,
 	VCS_ON_EVICTION_PANIC,
-	/* reboot if a listener has self_fence set, otherwise like VCS_ON_EVICTION_STOP */
+	/* Reboot if a listener has self_fence set. Otherwise, act like VCS_ON_EVICTION_STOP. */
 	VCS_ON_EVICTION_DEFAULT,
 };
 
 /* What happens when a listener callback times out. The timeout is always reported. */
 enum vcs_timeout_policy {
 	VCS_TIMEOUT_POLICY_REPORT,
-	VCS_TIMEOUT_POLICY_EVICT,	/* self-evict if a local listener blocks its group */
-	/* self-evict as above; if quorate, also fence members that do not stop in time */
+	/* This node also evicts itself if one of its listeners blocks its group. */
+	VCS_TIMEOUT_POLICY_EVICT,
+	/*
+	 * Like VCS_TIMEOUT_POLICY_EVICT. In addition, a quorate node fences other members that do
+	 * not stop in time.
+	 */
 	VCS_TIMEOUT_POLICY_FENCE,
 };
 
@@ -30,9 +34,12 @@ struct vcs_options {
 	u32 callback_timeout_ms;
 	enum vcs_timeout_policy timeout_policy;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
-	/* join no group until user space reports that the fence agents have unfenced this node */
+	/* This node joins no group until user space reports that fence agents have unfenced it. */
 	bool unfence_agent;
-	/* initial disk list, or NULL; stored in the @rest buffer from vcs_options_parse() */
+	/*
+	 * The initial disk list, or NULL if none was given. The string is stored in the @rest
+	 * buffer that vcs_options_parse() returns.
+	 */
 	const char *disks;
 	u32 nr_methods;
 	char methods[VCS_FENCE_METHODS_MAX][VCS_NAME_MAX + 1];

@@ -71,7 +71,8 @@ EXPORT_SYMBOL_GPL(vcs_view_put);
 
 /*
  * Returns the member with @nodeid, or NULL. Node IDs are strictly ascending, so the member's index
- * is at most @nodeid - members[0].nodeid. The search goes backwards from that index.
+ * is at most @nodeid - members[0].nodeid. The search goes backwards from that index, and so
+ * succeeds at once if the IDs are consecutive.
  */
 static const struct vcs_member *member_find(const struct vcs_member *members,
 					    u32 nr, u32 nodeid)

@@ -13,7 +13,7 @@
  * this file than its own workqueue.
  */
 extern struct workqueue_struct *vcs_callback_wq;	/* listener callbacks */
-/* runs the core's state machines, which must not flush other work */
+/* Runs the core's state machines. Work items on this queue must not flush other work. */
 extern struct workqueue_struct *vcs_wq;
 extern struct workqueue_struct *vcs_notify_wq;		/* user-space notification */
 extern struct workqueue_struct *vcs_join_wq;		/* module loading and join() */

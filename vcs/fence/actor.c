@@ -29,8 +29,8 @@
 /* Extra time for a fence actor to start or finish its attempt before the attempt times out. */
 #define ACTOR_GRACE_MS	3000
 /*
- * When a fence attempt times out, the member that would become the next fence actor sends
- * FENCE_TIMEOUT first. All other members wait this much longer.
+ * Extra time that the other members wait before they report a timed-out fence attempt. The delay
+ * lets the member that would become the next fence actor send FENCE_TIMEOUT first.
  */
 #define BYSTANDER_GRACE_MS	1000
 #define WARN_INTERVAL_MS	30000
@@ -92,10 +92,12 @@ static bool actor_may_fence_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Return true if the fence attempt should continue: the fence list still shows this attempt as
- * current, and this node is a quorate member. The attempt continues after a view change, even
- * before the provider has reported quorum for the new view. The attempt is cancelled if quorum is
- * lost, because the quorate partition may fence and readmit the target in the meantime.
+ * Return true if this node's fence attempt should continue. That is the case while the fence list
+ * shows the attempt as current and this node is a quorate member.
+ *
+ * A view change alone does not cancel the attempt, even before the provider has reported quorum for
+ * the new view. Loss of quorum does cancel it: the quorate partition may fence and readmit the
+ * target, and this attempt would then hit the new incarnation.
  */
 static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 {
@@ -395,8 +397,8 @@ static u64 actor_advance_all_fences_locked(struct vcs_fencing *fencing, bool cap
 	else if (!fencing->may_act_since_ms)
 		fencing->may_act_since_ms = vcs_fence_now_ms();
 	/*
-	 * Cancel obsolete fence operations even while the state transfer to new members is in
-	 * progress, because that transfer may never complete.
+	 * Cancel obsolete fence operations now. Do not wait until the state transfer to new members
+	 * has ended, because that transfer may never complete.
 	 */
 	for_each_op(op, fencing)
 		if (op->state == VCS_FENCE_OP_RUNNING &&

@@ -156,10 +156,11 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 }
 
 /*
- * Record the pre-quorum fence of @nodeid in the fence list. Only this node knows whether that fence
- * was a storage fence or a power fence. The fence list still stays identical on all members,
- * because a pre-quorum storage fence is accepted only in a two-node cluster, in which this node is
- * then the only member.
+ * Record the pre-quorum fence of @nodeid in the fence list.
+ *
+ * The entry depends on whether the fence was a storage fence or a power fence, which only this node
+ * knows. That cannot make the members' lists differ: a pre-quorum storage fence is accepted only in
+ * a two-node cluster, and this node is then the only remaining member.
  */
 static void record_prequorum_fence_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
@@ -490,9 +491,9 @@ static bool local_fence_blocks_join_locked(struct vcs_fencing *fencing, u32 node
 }
 
 /*
- * Block joins until the local node has the fence list, but do not wait for the state transfer to
- * the other members. Waiting for that transfer could deadlock: the transfer ends with SYNC_END,
- * whose delivery may require the joining node's vote.
+ * A join must wait until the local node has the fence list, but not until all other members have it
+ * too. Waiting for them could deadlock: the state transfer ends with SYNC_END, whose delivery may
+ * require the joining node's vote.
  */
 bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -564,8 +565,8 @@ int vcs_fence_get_info_locked(struct vcs_cluster *cluster, u32 index,
 }
 
 /*
- * If an incarnation has both a list entry and a pending pre-quorum fence, describe the pre-quorum
- * fence, so that a newly started fence daemon can find that fence's request ID.
+ * If an incarnation has both a fence list entry and a pending pre-quorum fence, report the
+ * pre-quorum fence. A newly started fence daemon needs the request ID of that fence.
  */
 int vcs_fence_get_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
 					     struct vcs_fence_info *info)

@@ -50,12 +50,14 @@ bool vcs_node_is_being_fenced_locked(struct vcs_cluster *cluster, u32 nodeid);
 
 struct vcs_fence_info {
 	u64 incarnation;
-	u64 request;		/* request ID if a local fence method is running, else 0 */
-	/* time since the fence completed or, if it is still pending, since it became pending */
+	/* ID of the fence request that a local method is handling, or 0 if there is none. */
+	u64 request;
+	/* Time since the fence completed. For a pending fence, time since it became pending. */
 	u64 since_ms;
 	u32 left_ms;		/* time until the running local method times out, or 0 */
 	u32 nodeid;
-	u32 actor;		/* node ID of the fence actor; 0 if no member can fence */
+	/* Node ID of the fence actor, or 0 if no member can fence the target. */
+	u32 actor;
 	u32 attempts;		/* number of fence method calls made by this node */
 	enum vcs_fence_state state;
 	bool prequorum;		/* this is a pre-quorum fence, requested by the provider */

@@ -139,8 +139,8 @@ static unsigned long job_method_jiffies_left(struct vcs_fence_job *job)
 }
 
 /*
- * End the current method call if the method has replied or timed out, or if the fence is no longer
- * needed. Returns true if no call is in progress afterwards.
+ * Try to end the current call of a fence method. The call ends if the method has replied or timed
+ * out, or if the fence is no longer needed. Returns false if the call is still in progress.
  */
 static bool job_try_end_method_call(struct vcs_fence_job *job)
 {
@@ -191,9 +191,9 @@ static bool job_select_method_locked(struct vcs_fence_job *job)
 }
 
 /*
- * Postpone the method call until the fence delay has passed. The delay lets the other node win a
- * fence race. Returns true if the method call was postponed, and false if no delay remains or the
- * method implements the delay itself.
+ * Apply the fence delay, which lets the other node win a fence race. If @method implements the
+ * delay itself, pass the remaining delay to it. Otherwise postpone the method call until the delay
+ * has passed. Returns true if the call was postponed.
  */
 static bool job_postpone_for_fence_delay(struct vcs_fence_job *job,
 					 const struct vcs_fence_method *method)
@@ -256,7 +256,10 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	return true;
 }
 
-/* Start the next method or end the job. Returns true if the caller should try another method. */
+/*
+ * Start the next fence method, or end the job if there is none to try. Returns true if the method
+ * failed immediately, in which case the caller should call this function again.
+ */
 static bool job_try_next_method(struct vcs_fence_job *job)
 {
 	struct vcs_cluster *cluster = job->cluster;

@@ -42,7 +42,7 @@ struct vcs_fence_job {
 	bool fence_race;	/* the target may be fencing this node at the same time */
 	u32 attempts;
 	enum vcs_fence_result result;	/* best result of the methods tried so far */
-	/* the target was storage-fenced, and no power fence is required */
+	/* The target was storage-fenced, and no power fence is required. */
 	bool storage_fence_suffices;
 	char method_name[VCS_NAME_MAX + 1];
 	char text[VCS_TEXT_MAX + 1];	/* description of @result, from the fence method */
@@ -58,7 +58,7 @@ struct vcs_fence_job {
 	unsigned long deadline;	/* in jiffies */
 	enum vcs_fence_result reply;
 	char reply_text[VCS_TEXT_MAX + 1];
-	/* owned by the method while @accepts_reply is true */
+	/* The fence method owns this request while @accepts_reply is true. */
 	struct vcs_fence_request request;
 };
 
@@ -83,8 +83,10 @@ u32 vcs_fence_job_projected_duration_ms(struct vcs_fence_job *job);
 /* Extend the running method's deadline to @timeout_ms from now. Never shortens the deadline. */
 void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms);
 /*
- * True if any local fence method is ready. A method whose module is not loaded is treated as ready,
- * so that a job tries the method and logs the error. Call with no lock held. May sleep.
+ * True if any local fence method is ready to fence. Call with no lock held. May sleep.
+ *
+ * A method whose module is not loaded counts as ready, so that a job tries the method and logs that
+ * it is missing.
  */
 bool vcs_fence_has_ready_method(struct vcs_cluster *cluster);
 u64 vcs_fence_now_ms(void);	/* current CLOCK_MONOTONIC time */

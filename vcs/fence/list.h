@@ -26,23 +26,27 @@ struct vcs_fence_local {
 	u64 since_ms;		/* time of the last state change */
 	u64 pending_since_ms;	/* when the fence became pending */
 	u64 warned_ms;		/* time of the last warning that no member can fence */
-	u64 lease_end_ms;	/* when the target's lease expires; 0 if unknown */
+	/* When the target's lease expires, or 0 if that is unknown. */
+	u64 lease_end_ms;
 	u64 timeout_generation;	/* view generation in which FENCE_TIMEOUT was sent */
 	u32 timeout_attempt;	/* attempt for which FENCE_TIMEOUT was sent */
 	u32 attempts;		/* number of fence method calls made by this node */
 };
 
 struct vcs_fence_entry {
-	u64 incarnation;	/* 0 means all of the node's incarnations that predate this entry */
+	/* The incarnation to fence. 0 means all incarnations that are older than this entry. */
+	u64 incarnation;
 	u64 order;		/* sort key; see vcs_fence_sort_key() */
 	u64 actor_incarnation;
 	u32 nodeid;
-	u32 actor;		/* node ID of the fence actor; 0 if no member can fence */
+	/* Node ID of the fence actor, or 0 if no member can fence the target. */
+	u32 actor;
 	u32 last_actor;		/* fence actor of the last unsuccessful attempt */
 	u32 attempt;		/* sequence number of the current attempt */
 	u32 failures;		/* number of attempts that failed or timed out */
 	u32 time_ms;		/* maximum duration of the attempt, set by the fence actor */
-	enum vcs_fence_state state;	/* VCS_FENCE_CLAIMED while an attempt is running */
+	/* State of the fence. It is VCS_FENCE_CLAIMED while an attempt is running. */
+	enum vcs_fence_state state;
 	bool storage_fenced;	/* the target has lost storage access but may be running */
 	bool changed;		/* the entry has a change that has not been reported yet */
 	char reason[VCS_REASON_MAX + 1];
@@ -61,9 +65,11 @@ struct vcs_fence_list {
 };
 
 /*
- * Return the sort key of a new entry. @requested is true if the fence was explicitly requested, and
- * false if the node departed. In one generation, a node has at most one requested fence and one
- * departure, so the key orders a node's entries identically on all members.
+ * Return the key by which a new entry is sorted in the fence list. @requested is true for an
+ * explicitly requested fence, and false for the fence of a departed node.
+ *
+ * In one generation, a node has at most one entry of each kind. A node's entries therefore have
+ * distinct keys, and are in the same order on all members.
  */
 static inline u64 vcs_fence_sort_key(u64 generation, bool requested)
 {

@@ -57,8 +57,9 @@ static bool target_is_member(const struct vcs_prequorum *pq)
 }
 
 /*
- * True if the target may also be fencing this node, because the view has two members and either one
- * is quorate alone. Always false if @incarnation is 0.
+ * True if the target and this node may be trying to fence each other. That is possible if the view
+ * has two members and either one is quorate alone. A request for incarnation 0 is never treated as
+ * such a race.
  */
 static bool fence_race_is_possible(struct vcs_cluster *cluster, u64 incarnation)
 {
@@ -97,10 +98,11 @@ static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 }
 
 /*
- * Return true if the job may start another fence method; quorum is not required. In a fence race,
- * try only the first method if a disk is not responding to this node. The other node may already
- * have won the race by fencing this node from that disk, and a second method could then power off
- * the winner.
+ * Return true if the job may start another fence method. Quorum is not required.
+ *
+ * In a fence race, allow only the first method if a disk is not responding to this node. The other
+ * node may already have won the race by fencing this node from that disk, and a second method could
+ * then power off the winner.
  */
 static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 {
@@ -349,7 +351,10 @@ static struct vcs_prequorum *prequorum_find_or_recycle_slot(struct vcs_fencing *
 	return oldest;
 }
 
-/* If the target needs no new fence, return the method name to report; otherwise return NULL. */
+/*
+ * Check whether a manual confirmation or an earlier fence makes a new fence unnecessary. Returns
+ * the method name to report in that case, or NULL if the target must be fenced.
+ */
 static const char *prequorum_earlier_fence_method(const struct vcs_prequorum *pq)
 {
 	if (ms_until_prequorum_expiry(pq->confirmed_ms))

@@ -33,7 +33,8 @@ struct vcs_fence_op {
 	u32 attempt;
 	u32 time_ms;		/* maximum duration, as sent in FENCE_BEGIN */
 	u64 incarnation;
-	u64 sent_generation;	/* generation in which BEGIN or RESULT was last sent, or 0 */
+	/* View generation in which FENCE_BEGIN or FENCE_RESULT was last sent, or 0 if unsent. */
+	u64 sent_generation;
 	char method[VCS_NAME_MAX + 1];
 	char text[VCS_REASON_MAX + 1];	/* the fence method's description of the result */
 };
@@ -41,21 +42,31 @@ struct vcs_fence_op {
 /* A fence that the provider needs before it can install a view; see prequorum.c. */
 struct vcs_prequorum {
 	struct vcs_fence_job job;
-	u32 nodeid;		/* 0 if this slot is free */
-	u64 incarnation;	/* 0 means all incarnations that predate the request */
+	/* Node ID of the target, or 0 if this slot is free. */
+	u32 nodeid;
+	/* The incarnation to fence. 0 means all incarnations that started before the request. */
+	u64 incarnation;
 	u64 generation;		/* the request is valid only in the view with this generation */
 	u64 cookie;
 	bool reply_pending;	/* the result has not been passed to the provider yet */
 	bool cancel_if_alive;	/* cancel the fence if the target becomes reachable again */
 	const char *fenced_by;	/* method that already fenced the target, or NULL */
 	enum vcs_fence_result reply;
-	/* the target is only storage-fenced; cleared once the target is no longer a member */
+	/*
+	 * The target is storage-fenced but not powered off. This flag is cleared once the target is
+	 * no longer a member.
+	 */
 	bool storage_only;
-	u32 lease_ms;		/* the target's lease time, if @storage_only */
+	/* The target's lease time. Valid only if @storage_only is set. */
+	u32 lease_ms;
 	u64 requested_ms;	/* time of the latest request */
 	u64 pending_since_ms;	/* time of the first request in a series of retries */
-	u64 cancelled_ms;	/* when a fence was last cancelled due to @cancel_if_alive, or 0 */
-	/* when an administrator confirmed the fence, or 0; kept for the next request */
+	/* When a fence was last cancelled because the target became reachable again, or 0. */
+	u64 cancelled_ms;
+	/*
+	 * When an administrator confirmed the fence, or 0 if there is no confirmation. The
+	 * confirmation is applied to the provider's next request.
+	 */
 	u64 confirmed_ms;
 };
 
@@ -80,7 +91,10 @@ struct vcs_fencing {
 	struct delayed_work expiry;	/* expires pre-quorum fences that are not retried */
 	u64 capable_generation;	/* generation in which FENCE_CAPABLE was last sent */
 	bool capable_sent;	/* the value that this node last advertised in FENCE_CAPABLE */
-	/* since when this node has been allowed to fence (is a quorate member), or 0 */
+	/*
+	 * Time since which this node has been allowed to fence other nodes, or 0 if it is not
+	 * allowed to. Only a quorate member may fence.
+	 */
 	u64 may_act_since_ms;
 	bool stopped;
 };

@@ -59,8 +59,8 @@ static bool incarnation_is_member(struct vcs_cluster *cluster, u32 nodeid, u64 i
 }
 
 /*
- * True if the incarnation departed without a clean leave, and so may still be doing I/O. False if
- * @nodeid is in the current view, or if the departure is too old to be in cluster->departed.
+ * True if the incarnation departed without a clean leave, and so may still be doing I/O. Only
+ * recent departures (cluster->departed) of nodes that have not rejoined are considered.
  */
 static bool incarnation_has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {

@@ -27,8 +27,8 @@
 #include "unfence.h"
 
 /*
- * Fence a member once a shared disk has not responded to that member for this long. The limit
- * exceeds the time that a storage array needs for a controller failover.
+ * Fence a member once a shared disk has not responded to that member for this long. The limit is
+ * longer than a controller failover of a storage array, so that a failover causes no fence.
  */
 #define DISKS_LOST_MS	30000
 
@@ -212,8 +212,8 @@ void vcs_unfence_stop(struct vcs_cluster *cluster)
 }
 
 /*
- * True if fence method @index has yet to unfence this node. If the join option disks= is set, a
- * method whose unfence() has not been called yet is also pending.
+ * True if fence method @index has yet to unfence this node. A method whose unfence() has not been
+ * called yet counts as pending only if the join option disks= is set.
  */
 static bool unfence_is_pending(const struct vcs_cluster *cluster, u32 index)
 {

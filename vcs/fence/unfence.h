@@ -10,7 +10,7 @@ struct vcs_msg;
 /* Unfencing state of one fence method. Protected by cluster.lock. */
 struct vcs_unfence_method {
 	struct vcs_unfence shared;
-	/* holds a reference; NULL until method->unfence() is called */
+	/* The method, with a reference held. NULL until its unfence() is called. */
 	struct vcs_fence_method *method;
 	enum vcs_unfence_state state;
 	char text[VCS_TEXT_MAX + 1];
@@ -19,14 +19,15 @@ struct vcs_unfence_method {
 /* Unfencing and lease state of a cluster. Protected by cluster.lock. */
 struct vcs_unfencing {
 	struct vcs_unfence_method methods[VCS_FENCE_METHODS_MAX];
-	/* current disk list, set by actor_work(); if NULL, options.disks applies */
+	/* The disk list in effect, which actor_work() sets. If NULL, options.disks is in effect. */
 	char *disks;
 	char *next_disks;	/* new disk list that is not in effect yet, or NULL */
 	u64 disks_version;	/* nodelist config_version of the newest disk list */
 	bool agent_unfenced;
 	bool disk_unresponsive;
 	u64 lease_renewed_ms;	/* CLOCK_BOOTTIME of the last lease renewal, or 0 */
-	u64 disks_ok_since_ms;	/* CLOCK_BOOTTIME when all disks became responsive, or 0 */
+	/* When all disks started to respond (CLOCK_BOOTTIME), or 0. */
+	u64 disks_ok_since_ms;
 };
 
 /* A snapshot of one fence method, for netlink and sysfs. */
@@ -53,9 +54,9 @@ void vcs_unfence_start(struct vcs_cluster *cluster);
 /* Call each method's unfence_end(). Call after the provider's leave(), with no lock held. */
 void vcs_unfence_stop(struct vcs_cluster *cluster);
 /*
- * Return the name of the first method that has yet to unfence this node. If there is none, return
- * "agent" while unfencing by a fence agent (join option unfence_agent) is pending, and otherwise
- * NULL.
+ * Return the name of the first fence method that has yet to unfence this node. If only unfencing by
+ * a fence agent (join option unfence_agent) is pending, return "agent". Returns NULL if nothing is
+ * pending.
  */
 const char *vcs_unfence_pending_method_locked(struct vcs_cluster *cluster);
 /* Describe the method at @index, which must be less than options.nr_methods. */

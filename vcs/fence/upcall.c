@@ -40,13 +40,15 @@ struct upcall {
 	struct net *net;		/* only compared, never dereferenced */
 	unsigned long deadline;
 	u64 cookie;
-	u32 owner;			/* ID of the daemon's socket; 0 until accepted */
+	/* ID of the daemon that accepted the request, or 0 if no daemon has accepted it. */
+	u32 owner;
 };
 
 /* A request that was cancelled after a daemon accepted it. Used to validate a late result. */
 struct cancelled_upcall {
 	struct net *net;		/* only compared, never dereferenced */
-	u64 id;				/* 0 if the entry is unused */
+	/* The request ID, or 0 if this entry is unused. */
+	u64 id;
 	u64 cookie;
 	u64 incarnation;
 	u32 owner;

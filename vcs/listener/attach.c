@@ -171,11 +171,13 @@ struct vcs_listener_info *vcs_listeners_list_unattached(const struct net *net, u
 }
 
 /*
- * Attach a kernel listener. Reject a self_fence listener (a filesystem) if the cluster was joined
- * through a module parameter, because such a join bypasses the nodelist check. In that check,
- * vcsctl (before a join) and vcs-dlmd (before a mount) compare the configured nodelist with the one
- * that this host last recorded in /var/lib/vcs. Without the check, deleting nodes from the nodelist
- * by hand could create a second cluster on the same storage.
+ * Attach a kernel listener to @cluster.
+ *
+ * A self_fence listener (a filesystem) is rejected if the cluster was joined through a module
+ * parameter, because such a join bypasses the nodelist check. In that check, vcsctl (before a join)
+ * and vcs-dlmd (before a mount) compare the configured nodelist with the one that this host last
+ * recorded in /var/lib/vcs. Without the check, deleting nodes from the nodelist by hand could
+ * create a second cluster on the same storage.
  */
 static int attach_kernel_listener_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
 {

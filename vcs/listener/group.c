@@ -244,7 +244,10 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 	return 0;
 }
 
-/* Mark a member as departed and return true, or free a joining listener's slot and return false. */
+/*
+ * Remove a listener from @slot. A member's slot is marked as departed, with state @how, whereas a
+ * joining listener's slot is freed at once. Returns true if the listener was a member.
+ */
 static bool slot_vacate(struct vcs_slot *slot, enum vcs_slot_state how)
 {
 	bool was_member = slot->state == VCS_SLOT_MEMBER;
@@ -460,9 +463,11 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 
 /*
  * True if @group must wait for @lower, a lower-level group that is recovering from the same
- * departure. As an exception, a group that has already finished a recovery does not wait for a
- * newly created @lower. A newly created @lower waits for all pending fences, so @group would
- * otherwise be delayed by unrelated fences.
+ * departure.
+ *
+ * As an exception, a group that has already finished a recovery does not wait for a newly created
+ * @lower. A new group waits for all pending fences, so waiting for it would let unrelated fences
+ * delay @group.
  */
 static bool group_waits_for_lower_level(const struct vcs_group *group,
 					const struct vcs_group *lower)

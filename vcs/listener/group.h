@@ -57,7 +57,8 @@ struct vcs_slot {
 	bool is_new;		/* the member has not finished its first recovery yet */
 	u64 joined_seq;		/* sequence number of the member's first recovery */
 	u64 read;		/* number of messages that the member has reported as read */
-	bool withdrawn;		/* not replicated: the local listener has withdrawn */
+	/* The local listener has withdrawn. This field is not replicated. */
+	bool withdrawn;
 };
 
 static inline bool vcs_slot_has_departed(const struct vcs_slot *slot)
@@ -66,12 +67,14 @@ static inline bool vcs_slot_has_departed(const struct vcs_slot *slot)
 }
 
 struct vcs_group {
-	char name[VCS_LISTENER_NAME_MAX + 1];	/* empty if this entry is unused */
+	/* The name of the group, or an empty string if this entry is unused. */
+	char name[VCS_LISTENER_NAME_MAX + 1];
 	u32 level;		/* enum vcs_level */
 	bool storage_fence_ok;	/* storage fencing suffices for this group */
 	u64 recovery_seq;	/* sequence number of the latest recovery */
 	u64 finished_seq;	/* sequence number of the latest finished recovery, or 0 */
-	u64 messages;		/* number of group messages delivered so far, excluding @held */
+	/* Number of group messages delivered so far, not counting the deferred ones in @held. */
+	u64 messages;
 	u32 held;		/* number of messages deferred until the recovery finishes */
 	struct vcs_slot slots[VCS_GROUP_SLOTS];
 };
@@ -109,7 +112,10 @@ static inline bool vcs_group_is_running(const struct vcs_group *group)
 struct vcs_group *vcs_groups_find(struct vcs_groups *groups, const char *name);
 /* Return the slot of a member or a joining listener, or NULL. */
 struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid, u64 incarnation);
-/* Find the listener among the members of all groups. Return its slot and set *@group, or NULL. */
+/*
+ * Search all groups for the member that is the given listener. Returns the member's slot and sets
+ * *@group, or returns NULL if the listener is not a member of any group.
+ */
 struct vcs_slot *vcs_groups_find_member(struct vcs_groups *groups, u32 nodeid,
 					u64 incarnation, u32 listener,
 					struct vcs_group **group);
@@ -180,8 +186,9 @@ enum vcs_wait_cond {
 };
 
 /*
- * Return the condition that delays the start() of the members of @group. Sets *@nodeid to the node
- * that @group waits for (0 if unknown), or *@lower to the name of the lower-level group.
+ * Return the condition that delays the start() of the members of @group. If @group is waiting for a
+ * node, sets *@nodeid to that node, or to 0 if the node is unknown. If @group is waiting for a
+ * lower-level group, sets *@lower to that group's name.
  */
 enum vcs_wait_cond vcs_group_get_wait_reason(const struct vcs_groups *groups,
 					     const struct vcs_group *group,

@@ -568,9 +568,9 @@ static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_
 }
 
 /*
- * Return false if this node is the target of a pending fence, or if an earlier local listener with
- * the same name has not left @group yet. In both cases the members would ignore a join request, and
- * this node would resend the request endlessly.
+ * True if this node may ask to join @group. It must not ask while it is the target of a pending
+ * fence, or while an earlier local listener with the same name is still in @group. In both cases
+ * the members would ignore the request, and this node would resend it endlessly.
  */
 static bool may_request_join_locked(struct vcs_cluster *cluster, struct vcs_group *group)
 {
@@ -660,7 +660,10 @@ static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 
 		listeners->steps_generation = generation;
 }
 
-/* True if the listener is registered, and either has not withdrawn or is running a callback. */
+/*
+ * True if the listener may still do I/O. That is the case until it has unregistered, or has
+ * withdrawn and has no callback running.
+ */
 static bool listener_may_do_io_locked(struct vcs_cluster *cluster, u32 number)
 {
 	const struct vcs_listener_state *st;

@@ -9,7 +9,8 @@
 #include "group.h"
 
 struct vcs_hostnames {
-	u32 nr_added;		/* entries ever added; the oldest is replaced when full */
+	/* Total number of entries ever added. In a full table, the oldest entry is replaced. */
+	u32 nr_added;
 	struct {
 		u32 nodeid;
 		char name[VCS_NAME_MAX + 1];

@@ -25,7 +25,8 @@ struct vcs_listener_info {
 	enum vcs_level level;
 	enum vcs_phase phase;
 	u64 recovery_seq;	/* recovery sequence number of the last start(), or 0 */
-	u64 since_ms;		/* time spent in @phase, or in the wait that @waiting_for shows */
+	/* How long the listener has been in @phase, or has been waiting for @waiting_for. */
+	u64 since_ms;
 	/*
 	 * What the listener waits for: "" for nothing; "stop" or "start" if that callback has not
 	 * completed; "release" if it must unregister; "client" if no user-space client is attached;

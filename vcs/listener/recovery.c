@@ -219,8 +219,8 @@ static void listener_report_timeout_locked(struct vcs_listener_state *st)
 }
 
 /*
- * True if the timed-out listener @st is the cause of its group's stall. False if @st is still
- * starting but its start() has returned, because @st may then be waiting for another node.
+ * True if the timed-out listener @st is itself what stalls its group. A listener that has returned
+ * from start() but is not done yet does not count, because it may be waiting for another node.
  */
 static bool listener_is_blocking_group(const struct vcs_listener_state *st)
 {
@@ -361,9 +361,10 @@ static void log_recovered_nodes_locked(const struct vcs_listener_state *st)
 }
 
 /*
- * True if a group message must be delivered before @call. Recovery messages precede finish(), and
- * ordinary messages precede stop(). A stop() that aborts a recovery does not wait for that
- * recovery's messages. Always false for start(), and for an inactive listener.
+ * True if a group message must be delivered to the listener before the callback @call. Recovery
+ * messages are delivered before finish(), and ordinary messages before stop(). A stop() that aborts
+ * a recovery does not wait for that recovery's messages. Neither start() nor any callback of an
+ * inactive listener waits for a message.
  */
 static bool must_deliver_message_first_locked(const struct vcs_listener_state *st,
 					      enum vcs_call call)
@@ -516,10 +517,11 @@ static bool listener_is_unregistering(struct vcs_listener_state *st)
 }
 
 /*
- * Run the listener's pending callbacks. This work can run once more after unregistration, when the
- * listener's module may be gone, so check for unregistration before touching the module. If the
- * listener is not unregistering, the module still exists, because unregistration waits for this
- * work. Skip the callbacks if the module is being unloaded.
+ * Run the listener's pending callbacks, unless its module is being unloaded.
+ *
+ * This work can run once more after unregistration, when the module may be gone, so it checks for
+ * unregistration before touching the module. If the listener is not unregistering, the module still
+ * exists, because unregistration waits for this work.
  */
 void vcs_listener_callback_work(struct work_struct *work)
 {

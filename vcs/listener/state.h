@@ -26,10 +26,13 @@ enum vcs_call {
 /* A group message in a listener's outbox or inbox. */
 struct vcs_group_message {
 	struct list_head node;
-	u64 recovery_seq;		/* recovery in which the message was sent, or 0 */
+	/* The recovery during which the message was sent, or 0 for an ordinary message. */
+	u64 recovery_seq;
 	u64 order;			/* outbox: per-listener sequence number */
-	u64 sent_generation;		/* outbox: view generation when last submitted, or 0 */
-	u64 after_seq;			/* inbox: defer delivery until this recovery finishes */
+	/* In the outbox: the view generation in which the message was last submitted, or 0. */
+	u64 sent_generation;
+	/* In the inbox: the message is not delivered until this recovery has finished. */
+	u64 after_seq;
 	u64 incarnation;		/* inbox: the sender's incarnation */
 	ktime_t queued;			/* outbox: when the message was queued */
 	u32 from;
@@ -72,20 +75,22 @@ struct vcs_listener_state {
 	bool in_callback;
 	bool timed_out;			/* the timeout of this phase has already been handled */
 	bool unregistering;		/* no further callback may begin */
-	bool has_completed_start;	/* the consumer may hold shared resources */
+	/* The consumer has completed a start(), and so may hold shared resources. */
+	bool has_completed_start;
 	bool ended;			/* ended() has been queued or called */
 	int error;			/* error code to pass to ended() */
 	/* The generation and quorum state that the last cluster_changed() reported: */
 	u64 notified_generation;
 	bool notified_quorate;
-	/* the user-space client was replaced, and the GROUP_RESYNC message is not delivered yet */
+	/* The user-space client was replaced, and GROUP_RESYNC has not been delivered yet. */
 	bool needs_resync;
 	u64 recovery_seq;		/* recovery sequence number of the last start() */
-	/* sequence number of the recovery that finish() last reported; reset to 0 by stop() */
+	/* Sequence number of the recovery that finish() last reported. stop() resets it to 0. */
 	u64 finished_seq;
 	u64 seen_seq;			/* the group's recovery_seq when last checked */
 	ktime_t seen_since;		/* when @seen_seq last changed */
-	struct vcs_change_buf *change;	/* passed to start(); NULL for an observer */
+	/* The argument for start(). NULL for an observer, which is never started. */
+	struct vcs_change_buf *change;
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 	ktime_t waiting_since;		/* when @phase or @waiting_for last changed */
 	/*

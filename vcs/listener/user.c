@@ -37,7 +37,8 @@
  * pending.
  */
 enum client_state {
-	CLIENT_NEW,		/* took over from another client; has not received a stop yet */
+	/* The client has replaced another client, and has not received a stop callback yet. */
+	CLIENT_NEW,
 	CLIENT_STOPPING,	/* has received a stop callback */
 	CLIENT_STOPPED,		/* has completed the stop, or has never started */
 	CLIENT_STARTED,		/* has fetched a start callback */
@@ -45,7 +46,8 @@ enum client_state {
 
 struct vcs_user {
 	struct kref ref;
-	struct list_head node;		/* protected by users_lock; empty once unregistered */
+	/* Entry in the list "users", protected by users_lock. Empty after unregistration. */
+	struct list_head node;
 	struct vcs_listener listener;
 	struct vcs_cluster *cluster;	/* holds a reference */
 	char name[VCS_LISTENER_NAME_MAX + 1];
@@ -54,15 +56,16 @@ struct vcs_user {
 
 	struct mutex client_lock;	/* protects the next two fields */
 	bool dirty;			/* the client has state that needs recovery */
-	/* number of watchdog runs since the client's last request */
+	/* Number of times that @watchdog_work has run since the client's last request. */
 	u32 idle_ticks;
 
 	struct mutex lock;		/* protects the remaining fields */
 	u32 timeout_ms;
-	struct sock *sk;		/* holds a reference; NULL if no client is attached */
+	/* The client's socket, with a reference held, or NULL if no client is attached. */
+	struct sock *sk;
 	u32 port;
 	u64 cookie;
-	/* the client was notified and has not fetched a callback since */
+	/* The client has been notified, and has not fetched a callback since then. */
 	bool notified;
 	enum client_state client_state;
 	bool withdrawn;			/* no further recovery callbacks are queued */
@@ -70,13 +73,15 @@ struct vcs_user {
 	int error;			/* error code that ended() reported */
 	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
 	bool quorate;			/* quorum state from the last cluster_changed() */
-	unsigned long pending;		/* unacknowledged callbacks: BIT(enum vcs_listener_cb) */
+	/* Bitmap of the unacknowledged callbacks, indexed by enum vcs_listener_cb. */
+	unsigned long pending;
 	enum vcs_listener_cb unacked;	/* callback fetched but not yet acknowledged */
 	u64 number;			/* sequence number of the last callback fetched */
-	/* the argument of start(); valid until that start is completed or aborted */
+	/* The argument of start(), which is valid until that start is completed or aborted. */
 	const struct vcs_change *change;
 	u32 from;
-	const void *data;		/* group message; valid until the client acknowledges it */
+	/* The pending group message, which is valid until the client acknowledges it. */
+	const void *data;
 	size_t len;
 	struct vcs_user_last_start last_start;
 };

@@ -24,7 +24,7 @@ struct vcs_user_options {
 	bool storage_fence_ok;		/* storage fencing of a failed member is sufficient */
 	bool self_fence;		/* reboot this node if it is evicted */
 	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
-	/* if the client exits after it has fetched a start callback, its state needs recovery */
+	/* If the client exits after it has fetched a start callback, its state needs recovery. */
 	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
 };
@@ -43,7 +43,8 @@ struct vcs_user_call {
 
 /* The group membership that the listener's client received in its most recent start callback. */
 struct vcs_user_last_start {
-	u64 recovery_seq;			/* 0 if no client has fetched a start */
+	/* Sequence number of that recovery, or 0 if no client has fetched a start callback. */
+	u64 recovery_seq;
 	u32 nr;
 	struct vcs_departed members[VCS_GROUP_MEMBERS_MAX];	/* the reason field is unused */
 };

@@ -32,7 +32,10 @@
 #include "msg/msg.h"
 #include "state.h"
 
-/* Enters the JOINING state and returns true, unless @provider is NULL or teardown has begun. */
+/*
+ * Moves the cluster from the LOADING to the JOINING state. Returns true if the join can proceed. If
+ * @provider is NULL, fails the join instead. Does nothing if teardown has already begun.
+ */
 static bool join_try_enter_joining_state(struct vcs_cluster *cluster, struct vcs_provider *provider)
 {
 	bool proceed;

@@ -355,8 +355,8 @@ static void teardown_subsystems_and_provider(struct vcs_cluster *cluster)
 }
 
 /*
- * Sets the state to VCS_CLUSTER_LEFT and returns true. Returns false if the cluster is already in
- * that state, or if stateful listeners remain and the namespace is not exiting.
+ * Tries to set the state to VCS_CLUSTER_LEFT. Stateful listeners prevent this change, unless the
+ * namespace is exiting. Returns true if this call changed the state.
  */
 static bool cluster_try_enter_left_state(struct vcs_cluster *cluster, bool net_exiting)
 {
@@ -407,8 +407,8 @@ static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 }
 
 /*
- * Begins teardown and returns true; leave_work is then queued again to complete the teardown.
- * Returns false if a deferred leave must keep waiting for a state transfer or a GROUP_LEAVE.
+ * Begins teardown, unless a deferred leave must keep waiting for a state transfer or a GROUP_LEAVE.
+ * Returns true if teardown has begun; leave_work is then queued again to complete it.
  */
 static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_out)
 {

@@ -24,7 +24,8 @@ enum field_type { FIELD_U8, FIELD_U32, FIELD_U64, FIELD_STRING, FIELD_REST };
 struct field {
 	enum field_type type;
 	u16 offset;
-	u16 max;	/* FIELD_U8: largest valid value; FIELD_STRING: buffer size */
+	/* The largest valid value of a FIELD_U8, or the buffer size of a FIELD_STRING. */
+	u16 max;
 	bool nonzero;
 };
 

@@ -59,8 +59,10 @@ struct vcs_bytes {
 /* A decoded message of any type. Fields that the type does not use are zero. */
 struct vcs_msg {
 	enum vcs_msg_type type;
-	u32 format;			/* set by the decoder: format version */
-	u32 max_format;			/* set by the decoder: newest version the sender supports */
+	/* Format version of the message. Set by the decoder. */
+	u32 format;
+	/* Newest format version that the sender supports. Set by the decoder. */
+	u32 max_format;
 	enum vcs_fence_state state;
 	enum vcs_fence_result result;
 	u32 flags;			/* VCS_SYNC_INCOMPLETE or another flag defined above */
@@ -73,9 +75,13 @@ struct vcs_msg {
 	u32 time_ms;
 	u64 incarnation;
 	u64 actor_incarnation;
-	/* fence list sort key, group message number, or the send time of a FENCE_ALIVE in ms */
+	/*
+	 * Depending on the message type, this is the sort key of a fence list entry, the number of
+	 * a group message, or the time in ms at which a FENCE_ALIVE was sent.
+	 */
 	u64 order;
-	u64 generation;			/* SYNC messages: generation of the transfer's view */
+	/* In SYNC messages: the generation of the view that the state transfer belongs to. */
+	u64 generation;
 	u32 index;			/* index in vcs_groups.groups */
 	u32 level;
 	u32 listener;

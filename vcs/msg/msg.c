@@ -43,7 +43,9 @@
 struct vcs_outbox {
 	struct vcs_cluster *cluster;
 	struct delayed_work work;
-	/* evicts this node DIVERGED_REPORT_MS after the members' message sequences have diverged */
+	/*
+	 * Evicts this node DIVERGED_REPORT_MS after the members' message sequences have diverged.
+	 */
 	struct delayed_work evict_work;
 	spinlock_t lock;		/* protects @stopped */
 	bool stopped;
@@ -61,9 +63,12 @@ struct vcs_outbox {
 	char violation[VCS_REASON_MAX + 1];
 	bool diverged;			/* the violation must be reported to all members */
 	bool divergence_reported;	/* DIVERGED has been queued in the current view */
-	/* newest wire format that each member supports; 0 if unknown */
+	/* The newest wire format that each member supports, or 0 if that is not known yet. */
 	u8 max_format[VCS_MEMBERS_MAX];
-	/* a message could not be queued; notify the subsystems once the queue is empty */
+	/*
+	 * A message could not be queued. Once the queue is empty, the subsystems must be notified
+	 * so that they retry.
+	 */
 	bool needs_wakeup;
 };
 

@@ -14,7 +14,8 @@ struct vcs_order_stamp {
 	__le32 seq;		/* number of messages that the sender had sent in that view */
 	__le32 position;	/* number of messages that the sender had delivered in that view */
 	__le32 digest;		/* digest of the messages counted in @position */
-	__le32 history;		/* digest of all messages of all earlier views; 0 if unknown */
+	/* Digest of all messages of all earlier views, or 0 if the sender does not know it. */
+	__le32 history;
 } __packed;
 
 /*
@@ -25,9 +26,9 @@ struct vcs_order {
 	u32 generation;
 	u32 sent;
 	u32 position;
-	/* digest of all messages of earlier views; 0 if unknown */
+	/* Digest of all messages of earlier views, or 0 if this node does not know it yet. */
 	u32 history;
-	/* the digest after N deliveries is at index N % VCS_ORDER_DIGESTS */
+	/* Ring buffer of digests. The digest after N deliveries is at N % VCS_ORDER_DIGESTS. */
 	u32 digests[VCS_ORDER_DIGESTS];
 	/* number of messages delivered from each sender, indexed like view->members */
 	u32 delivered[VCS_MEMBERS_MAX];
@@ -35,7 +36,8 @@ struct vcs_order {
 
 enum vcs_order_verdict {
 	VCS_ORDER_NEXT,		/* the message may be delivered */
-	VCS_ORDER_STALE,	/* sent in an earlier view; all members ignore the message */
+	/* The message was sent in an earlier view, so all members ignore it. */
+	VCS_ORDER_STALE,
 	/* The remaining values mean that the provider has violated the agreed order: */
 	VCS_ORDER_DUPLICATE,
 	VCS_ORDER_GAP,

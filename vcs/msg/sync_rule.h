@@ -9,7 +9,8 @@ struct vcs_sync_rule {
 	u64 generation;		/* generation of the current view */
 	/* members that joined in or before this generation have the replicated state */
 	u64 synced_generation;
-	u32 sender;		/* ID of the node that sends the state; 0 before the first view */
+	/* ID of the node that sends the state, or 0 if there is no view yet. */
+	u32 sender;
 	bool have_state;	/* this node has the replicated state */
 	bool done;		/* all members have the replicated state */
 };

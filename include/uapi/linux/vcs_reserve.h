@@ -132,7 +132,8 @@ enum vcs_reserve_path_state {
 /**
  * struct vcs_reserve_path - argument of VCS_RESERVE_ADD_PATH and of the two UNFENCE ioctls
  * @disk_id: from VCS_RESERVE_GET_DISK; the ioctl fails with ENOENT if the disk is gone
- * @major: major device number of a whole SCSI disk or NVMe namespace; ENOTBLK for other devices
+ * @major: major device number of a whole SCSI disk or NVMe namespace. For any other device, the
+ *	ioctl fails with ENOTBLK.
  * @minor: minor device number of the same device
  * @flags: a mask of VCS_RESERVE_PATH_PROBE and VCS_RESERVE_PATH_IN_SERVICE; must be 0 for the
  *         UNFENCE ioctls
