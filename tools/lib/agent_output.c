@@ -118,8 +118,9 @@ static bool is_error_line(const char *line)
 }
 
 /*
- * Selects as many of the last @lines as fit in @space bytes (only error lines if @errors_only), and
- * flags them in @chosen. The first line selected may exceed @space. Returns the number selected.
+ * Selects the lines for a summary, working backwards from the last of @lines until @space bytes are
+ * used, and flags them in @chosen. With @errors_only, only error lines are considered. Returns the
+ * number of lines selected. The last eligible line is selected even if it exceeds @space.
  */
 static size_t select_last_lines(const char *const lines[], size_t nr, size_t space,
 				bool errors_only, bool chosen[])

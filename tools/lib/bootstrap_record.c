@@ -41,10 +41,11 @@ void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const ch
 }
 
 /*
- * Returns true if @list has @node with the same ID and address. The address matters because an
- * absent node is fenced by its ID: if that ID had moved to another address, the former host could
- * keep running unfenced. A node that is listed without an address is matched by its ID alone. If an
- * ID is listed twice, the first entry is used.
+ * Returns true if @list has a node with the same ID and address as @node. If either address is
+ * empty, only the IDs are compared. If an ID is listed twice, the first entry is used.
+ *
+ * The address matters because an absent node is fenced by its ID. If that ID had moved to another
+ * address, the former host could keep running unfenced.
  */
 static bool list_has_node(const struct bootstrap_nodes *list, const struct bootstrap_node *node)
 {

@@ -33,7 +33,7 @@ struct bootstrap_nodes {
 };
 
 enum bootstrap_result {
-	BOOTSTRAP_OK,			/* also returned if there is no record */
+	BOOTSTRAP_OK,			/* no node is omitted, or there is no record */
 	BOOTSTRAP_NODE_OMITTED,
 	BOOTSTRAP_RECORD_DAMAGED,	/* the record is empty, malformed or unreadable */
 };

@@ -34,9 +34,11 @@ void daemon_init(const char *name, bool foreground)
 }
 
 /*
- * Sets nice -20, the priority of the workqueues of vcs.ko. Do not use a real-time policy: other
- * real-time tasks could then starve the daemon until the systemd watchdog and the kernel's callback
- * timeout expired. A normal task always gets some CPU time, thanks to real-time throttling.
+ * Raises the daemon's priority to nice -20, the same as the workqueues of vcs.ko.
+ *
+ * A real-time policy would be worse. Real-time throttling guarantees some CPU time to normal tasks
+ * only, so other real-time tasks could starve a real-time daemon until the systemd watchdog and the
+ * kernel's callback timeout expired.
  */
 static bool raise_priority(void)
 {

@@ -29,7 +29,8 @@ enum {
 
 /* A snapshot of the group memberships that affect direct I/O. Initialize it with zeros. */
 struct direct_io_state {
-	uint32_t claimant;	/* ID of any node in DIRECT_IO_GROUP, or 0 */
+	/* The ID of one node that is in DIRECT_IO_GROUP, or 0 if that group is empty. */
+	uint32_t claimant;
 	bool overflow;		/* @nodes was too small to hold all nodes */
 	size_t nr_nodes;
 	struct direct_io_node {
@@ -45,8 +46,8 @@ void direct_io_add_group_member(struct direct_io_state *state, const char *group
 /* Fills in @state with the group memberships that vcs.ko reports. Returns 0 or a negative errno. */
 int direct_io_query(const char *cluster, struct direct_io_state *state);
 /*
- * Iterates over the nodes that are in one of @groups and lack the DLM fix. Returns the lowest such
- * node ID above @after, or 0.
+ * Iterates over the nodes that lack the DLM fix and are in one of @groups. Returns the lowest such
+ * node ID that is greater than @after, or 0 if there is none.
  */
 uint32_t direct_io_next_node_without_fix(const struct direct_io_state *state, unsigned int groups,
 					 uint32_t after);

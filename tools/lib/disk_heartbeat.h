@@ -32,7 +32,10 @@ struct heartbeat_block {
 	struct heartbeat_slot slots[HEARTBEAT_SLOTS];
 } __attribute__((aligned(DISK_ALIGN)));
 
-/* Updates the slot of @nodeid. Fails, and changes nothing, if @block holds non-heartbeat data. */
+/*
+ * Writes a heartbeat into the slot of @nodeid in @block. Returns false, and changes nothing, if
+ * @block holds data other than heartbeats.
+ */
 bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint64_t random);
 /* Returns the ID of the node that wrote slot @index, or 0 if the slot is free or unchanged. */
 uint32_t heartbeat_slot_changed_by(const struct heartbeat_block *before,

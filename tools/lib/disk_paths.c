@@ -20,7 +20,10 @@ bool path_init_from_sysfs(struct path *path, const char *name)
 	strcpy(path->name, name);
 	path->is_nvme = !strncmp(name, "nvme", 4);
 	len = stpcpy(path->wwid, path->is_nvme ? NVME_PREFIX : "") - path->wwid;
-	/* The hidden per-controller devices of native NVMe multipathing have no device number. */
+	/*
+	 * Native NVMe multipathing creates a hidden device for each controller. Such a device has
+	 * no "dev" file, so it is rejected here.
+	 */
 	snprintf(file, sizeof(file), "/sys/block/%s/dev", name);
 	return file_read_devno(&path->device, file) &&
 	       file_read_line(path->wwid + len, sizeof(path->wwid) - len, "/sys/block/%s/%s", name,

@@ -29,8 +29,8 @@ struct path_list {
 /* Fills in @path from sysfs. Fails unless @name is a SCSI disk or NVMe namespace with a WWID. */
 bool path_init_from_sysfs(struct path *path, const char *name);
 /*
- * Returns true if the device named @path->name still has the same device number and WWID. Returns
- * false if the device was deleted, even if another disk has taken its name since.
+ * Checks that a path has not been deleted, or its name reused for another disk. Returns true if the
+ * device named @path->name still has the same device number and WWID.
  */
 bool path_is_unchanged(const struct path *path);
 /* List all paths, sorted by WWID. The caller frees @list->paths. Returns false on failure. */

@@ -26,7 +26,10 @@
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits for a killed agent, which may be in uninterruptible sleep. */
 #define ABORT_MS	1000
-/* Limit on the agents that were abandoned after surviving SIGKILL, as each still uses memory. */
+/*
+ * At most this many agents that survived SIGKILL are abandoned. The number is limited because each
+ * of them still uses memory.
+ */
 #define ABANDONED_MAX	16
 
 struct agent {
@@ -39,13 +42,15 @@ struct agent {
 	bool killed;
 	bool background;
 	const struct device *device;
-	agent_done done;	/* completion callback; NULL once agent_abandon() has run */
+	/* The completion callback. agent_abandon() sets it to NULL. */
+	agent_done done;
 	void *arg;
 	struct agent_output output;
 };
 
 static unsigned int nr_abandoned;
-static bool last_failed;	/* the last agent run failed (background runs do not count) */
+/* True if the last agent run failed. Background runs do not change this flag. */
+static bool last_failed;
 
 static bool write_parameter(FILE *file, const char *name, const char *value)
 {

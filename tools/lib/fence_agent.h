@@ -15,7 +15,10 @@
 struct agent_output {
 	size_t len;
 	bool truncated;		/* the middle of the output was dropped */
-	/* After agent_output_sanitize(): NUL-terminated lines, followed by an empty string. */
+	/*
+	 * The raw output. agent_output_sanitize() turns it into a sequence of NUL-terminated lines,
+	 * which ends with an empty string.
+	 */
 	char text[AGENT_OUTPUT_MAX + 2];
 };
 
@@ -26,7 +29,8 @@ void agent_output_sanitize(struct agent_output *output, const struct device *dev
 void agent_output_summarize(const struct agent_output *output, char *line, size_t size);
 
 /*
- * Returns true if the option @name looks like a secret's, unless it ends in file, path or script.
+ * Returns true if the option @name suggests a secret, such as a password or token. A name that ends
+ * in "file", "path" or "script" does not count.
  */
 bool is_secret_name(const char *name);
 /* Masks the secrets of @device in @text, including their quoted and encoded forms. */
@@ -53,9 +57,9 @@ struct agent_result {
 /* Formats a result, for example "exit 1: Connection timed out". Returns @buf. */
 const char *agent_describe_result(const struct agent_result *result, char *buf, size_t len);
 /*
- * Copies @device to @copy, adds the agent's verbose options, and returns @copy. Returns @device
- * itself if @device already has a verbose option, or has no room for more options. Used to retry a
- * failed run, because most agents explain a failure only in verbose mode.
+ * Prepares to rerun a failed agent in verbose mode, because most agents explain a failure only in
+ * that mode. Returns @copy, filled in with @device plus the agent's verbose options. If @device
+ * already has a verbose option, or has no room for more options, returns @device itself.
  */
 const struct device *device_with_verbose_options(const struct device *device, struct device *copy);
 
@@ -87,7 +91,8 @@ struct device_status {
 	const struct device *device;
 	bool ok;
 	const char *text;	/* "ok, the node is on", or an error message */
-	const char *details;	/* full agent output, formatted like agent_output.text */
+	/* The agent's full output, in the same format as agent_output.text. */
+	const char *details;
 };
 
 typedef void (*device_status_fn)(void *arg, const struct device_status *status);

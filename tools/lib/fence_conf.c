@@ -142,8 +142,10 @@ uint64_t device_address_digest(const struct device *device)
 
 /*
  * Returns true if both devices control the same host, that is, if they have the same name, agent,
- * plug and options, apart from passwords. A device that has no plug and no "ip", "ipaddr" or "key"
- * option never matches, because its plug defaults to the node ID, which is unique.
+ * plug and options. Passwords are ignored.
+ *
+ * A device that has no plug and no "ip", "ipaddr" or "key" option never matches, because its plug
+ * defaults to the node ID, which is unique.
  */
 static bool devices_control_same_host(const struct device *a, const struct device *b)
 {
@@ -394,7 +396,7 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 				       "%s does not power off the node: set type = storage",
 				       agent_basename(device));
 	inherit_common_settings(device, &builtin);
-	/* [default] (node ID 0) never has a plug, so do not require one. */
+	/* Node ID 0 is the [default] section, which never has a plug, so do not require one. */
 	if (nodeid && node_lacks_required_plug(device, section, config))
 		return set_build_error(error, device->line,
 				       "[node %u] has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
@@ -622,8 +624,8 @@ struct walk {
 };
 
 /*
- * Returns an error message if other users could modify the file, and NULL otherwise. Write
- * permission for other users is accepted on a directory that has the sticky bit set.
+ * Checks that only root or the effective user can modify a file. Returns NULL if so, and otherwise
+ * an error message. A directory with the sticky bit set may be writable by other users.
  */
 static const char *check_owner_and_mode(const struct stat *st)
 {

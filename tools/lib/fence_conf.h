@@ -23,7 +23,8 @@ struct option_pair {
 
 /* A fence device and its agent. */
 struct device {
-	char *name;		/* NULL if not defined by a [device NAME] section */
+	/* NAME from the [device NAME] section, or NULL if the device has no such section. */
+	char *name;
 	unsigned int level;	/* fence level, starting at 1 */
 	unsigned int line;	/* first line of fence.conf that mentions the device */
 	char *agent;		/* absolute path of the fence agent */
@@ -45,7 +46,8 @@ struct level {
 /* A [default] or [node N] section. */
 struct section {
 	uint32_t nodeid;	/* 0 for [default] */
-	char *cluster;		/* CLUSTER in [node CLUSTER/N], or NULL */
+	/* The cluster name in a [node CLUSTER/N] header, or NULL if the header has none. */
+	char *cluster;
 	unsigned int line;
 	int retries;
 	int retry_delay;	/* in seconds */
@@ -53,7 +55,8 @@ struct section {
 	unsigned int nr_keys;
 	struct device own;	/* device settings without a "NAME." prefix */
 	size_t nr_devices;
-	struct device *devices;	/* per-device settings, written as NAME.key */
+	/* The settings that this section overrides for named devices, written as NAME.key. */
+	struct device *devices;
 	size_t nr_levels;
 	struct level *levels;
 };
@@ -62,7 +65,11 @@ struct config {
 	bool readable_by_others;	/* the file is group- or world-readable */
 	bool cycle_ignored;		/* the file sets method=cycle, which is ignored */
 	int parallel;			/* maximum number of concurrent fences */
-	size_t nr_clusters;		/* number of names in "clusters ="; 0 means all clusters */
+	/*
+	 * The number of names in the "clusters" setting. If it is 0, the file applies to all
+	 * clusters.
+	 */
+	size_t nr_clusters;
 	char **clusters;
 	struct section defaults;
 	size_t nr_nodes;
@@ -74,10 +81,12 @@ struct config {
 /* The fully resolved fence configuration of one node. */
 struct target {
 	uint32_t nodeid;
-	char *cluster;			/* CLUSTER in [node CLUSTER/N], or NULL */
+	/* The cluster name in a [node CLUSTER/N] header, or NULL if the header has none. */
+	char *cluster;
 	/* ID of another node that is configured with the same device and plug, or 0 */
 	uint32_t duplicate_nodeid;
-	char duplicate_name[NODE_NAME_SIZE];	/* name of @duplicate_nodeid; set by the caller */
+	/* The name of the node @duplicate_nodeid. The caller fills it in. */
+	char duplicate_name[NODE_NAME_SIZE];
 	int retries;
 	int retry_delay;	/* in seconds */
 	size_t nr_devices;
@@ -99,7 +108,8 @@ bool config_serves_cluster(const struct config *config, const char *cluster);
 const struct section *config_find_section(const struct config *config,
 					  const char *cluster, uint32_t nodeid);
 /*
- * Returns true if fence.conf declares the node a witness. A witness needs no fence device.
+ * Returns true if fence.conf declares the node a witness, which needs no fence device.
+ *
  * Declaring the wrong node a witness cannot cause a split brain, because VCS never assumes that a
  * witness has been fenced.
  */
@@ -110,18 +120,25 @@ bool config_is_witness(const struct config *config, const char *cluster, uint32_
  */
 bool fence_conf_changed_since_version(json_t *user_data, int64_t stored_version);
 /*
- * Returns a node's fence configuration, to be freed with target_free(); NULL if it has no device.
+ * Builds the fence configuration of one node. Returns NULL if the node has no fence device. The
+ * caller frees the result with target_free().
  */
 struct target *config_build_target(const struct config *config, const char *cluster,
 				   uint32_t nodeid);
 void target_free(struct target *target);
 /*
- * Returns the agent action that fences the node through @device: "off", or "reboot" for a
- * reboot-only agent. The caller implements action=reboot as "off" and a later "on". This way,
- * redundant power supplies are all off at once, and recovery does not wait for the power-on.
+ * Returns the agent action that fences the node through @device: "off", or "reboot" if the agent
+ * supports nothing else.
+ *
+ * The result is "off" even with action=reboot, because the caller runs "on" separately afterwards.
+ * This way, redundant power supplies are all off at once, and recovery does not wait for the
+ * power-on.
  */
 const char *target_fence_action(const struct target *target, size_t device);
-/* Returns true if @option is a password. The option "key", a SCSI reservation key, is not one. */
+/*
+ * Returns true if @option holds a password. The option "key" does not count, because it holds a
+ * SCSI reservation key.
+ */
 bool option_is_password(const struct option_pair *option);
 /* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
 bool have_same_agent_and_options(const struct device *a, const struct device *b);
@@ -146,8 +163,8 @@ struct build_error {
 };
 
 /*
- * Builds a node's list of fence devices from @section. Returns NULL on error. Also returns NULL,
- * with an empty @error->text, if the node has no fence device.
+ * Builds a node's list of fence devices from @section. Returns NULL on error or if the node has no
+ * fence device. In the latter case, @error->text is empty.
  */
 struct target *target_build(const struct config *config,
 			    const struct section *section, uint32_t nodeid,

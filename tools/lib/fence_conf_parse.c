@@ -167,7 +167,10 @@ static int fail_unknown_key(struct parser *p, const char *key)
 			   ini_file_safe_name(key), p->file.section, section_keys, keys);
 }
 
-/* Parses a device setting. @shared is set in [default] and [device], where "plug" is invalid. */
+/*
+ * Parses a device setting. @shared is true in the [default] and [device] sections, which several
+ * nodes share, and which therefore cannot set "plug".
+ */
 static int parse_device_key(struct parser *p, struct device *device, const char *key,
 			    const char *value, bool shared)
 {

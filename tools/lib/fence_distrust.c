@@ -51,7 +51,10 @@ static void format_clearance_path(char *path, const char *directory, const char 
 		 device_address_digest(device), incarnation);
 }
 
-/* Finds the record of @device. Returns a pointer to its list link, which is NULL if not found. */
+/*
+ * Looks up the in-memory distrust record of @device. Returns the address of the list pointer that
+ * points to the record. If there is no record, that list pointer is NULL.
+ */
 static struct unsaved_record **find_in_memory_record(const char *cluster, uint32_t nodeid,
 						     const struct device *device)
 {

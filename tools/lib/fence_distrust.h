@@ -22,9 +22,11 @@
 #define DISTRUST_ANNOUNCE_MS	3000
 
 /*
- * Returns NULL if @device is trusted. Otherwise, returns the ID of the distrust record in a static
- * buffer. The ID is the node's incarnation when the device wrongly reported "off", or the ID of the
- * failed fence test. A NULL @cluster matches any cluster.
+ * Looks up whether @device is distrusted. A NULL @cluster matches any cluster.
+ *
+ * Returns the ID of the distrust record in a static buffer, or NULL if @device is trusted. The ID
+ * is the node's incarnation when the device wrongly reported "off", or the ID of the failed fence
+ * test.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
 /* Calls @fn with the node ID of each distrust record of @cluster. Skips in-memory records. */

@@ -27,10 +27,12 @@ struct query {
 	struct query_batch *batch;
 	const struct target *target;
 	const struct device *device;
-	struct device verbose;	/* @device with verbose output, for the agent's second run */
+	/* A copy of @device with verbose options, for the agent's second run. */
+	struct device verbose;
 	enum query_state state;
 	bool is_off;		/* the "status" action reported "off" */
-	const char *ok_text;		/* message to report on success; NULL on failure */
+	/* The message to report if the query succeeded, or NULL if it failed. */
+	const char *ok_text;
 	char failure[2 * AGENT_TEXT_MAX];
 	struct agent_output output;
 };

@@ -24,7 +24,10 @@ struct layout_journal {
 	uint64_t inode;
 	uint32_t blocks;
 	unsigned int height;
-	/* One cached block per metadata tree level (0 is the inode), and its disk address. */
+	/*
+	 * A cache with one block for each level of the metadata tree, where level 0 is the inode.
+	 * @levels holds the blocks, and @at holds their disk addresses.
+	 */
 	uint64_t at[LAYOUT_HEIGHT_MAX];
 	uint8_t levels[LAYOUT_HEIGHT_MAX][LAYOUT_BLOCK_MAX]
 		__attribute__((aligned(DISK_ALIGN)));

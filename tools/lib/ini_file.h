@@ -17,7 +17,8 @@ struct ini_file {
 	int (*on_section)(struct ini_file *ini, const char *section);
 	int (*on_key)(struct ini_file *ini, const char *key, const char *value);
 
-	int line;		/* line that ini_file_fail() reports; callers may set it */
+	/* The line number that ini_file_fail() reports. A caller may change it. */
+	int line;
 	bool failed;
 	char error[INI_FILE_ERROR_MAX];
 	char section[64];

@@ -13,20 +13,23 @@
 
 struct link_addr {
 	int family;		/* 0 for an unused link */
-	struct in6_addr addr;	/* AF_INET uses the first 4 bytes; the rest are zero */
+	/* An IPv4 address occupies the first 4 bytes, and the other bytes are zero. */
+	struct in6_addr addr;
 };
 
 struct node_links {
 	uint32_t nodeid;
 	struct link_addr addr[VCS_LINKS_MAX];
-	enum vcs_link_state state[VCS_LINKS_MAX];	/* unknown if corosync is the provider */
+	/* The state of each link. The states are unknown if corosync is the provider. */
+	enum vcs_link_state state[VCS_LINKS_MAX];
 };
 
 struct cluster_links {
 	uint32_t local_nodeid;
 	size_t nr;
 	struct node_links nodes[VCS_NODELIST_MAX_NODES];
-	struct timespec corosync_mtime;		/* mtime of corosync.conf when read, or 0 */
+	/* The mtime that corosync.conf had when it was last read, or 0 if it is not in use. */
+	struct timespec corosync_mtime;
 };
 
 /* Parses a numeric IPv4 or IPv6 address. Returns false if @text is anything else. */
@@ -48,10 +51,12 @@ void node_links_parse(struct node_links *links, const struct vcs_message *node);
 bool nodes_share_link(const struct node_links *a, const struct node_links *b, unsigned int link);
 
 /*
- * Refresh @links from the provider's nodelist or from corosync.conf. Zero @links before the first
- * call. Host names are resolved only when corosync.conf has changed. A member's link 0 address is
- * taken from the view. Requires root. Returns false, and changes nothing, if this node has not
- * joined or the links are unknown.
+ * Refresh @links from the provider's nodelist or from corosync.conf. Requires root, and @links must
+ * be zeroed before the first call. Returns false, and changes nothing, if this node has not joined
+ * or the links are unknown.
+ *
+ * Host names are resolved only when corosync.conf has changed. A member's link 0 address is taken
+ * from the view.
  */
 bool cluster_links_update(struct cluster_links *links, struct vcs_client *client,
 			  const char *cluster);

@@ -11,10 +11,12 @@
 struct marker_group {
 	const char *name;
 	struct vcs_listener_options options;
-	struct vcs_listener *handle;	/* NULL unless this node is joining or has joined */
+	/* The listener, which is NULL unless this node is joining or has joined the group. */
+	struct vcs_listener *handle;
 	bool is_member;			/* the cluster has agreed on the join */
 	int rejection;			/* the error with which the last join was rejected, or 0 */
-	uint64_t retry_at_ms;		/* after a rejection, the time of the next attempt */
+	/* The earliest time at which a rejected join is retried. */
+	uint64_t retry_at_ms;
 };
 
 /*

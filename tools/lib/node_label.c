@@ -47,7 +47,10 @@ static int copy_name_from_ini_key(struct ini_file *ini, const char *key, const c
 	return 0;
 }
 
-/* Returns the number of matching cluster files, and sets @path to the last one. */
+/*
+ * Finds the configuration file of @cluster in @dir, or the files of all clusters if @cluster is
+ * NULL. Returns the number of files, and sets @path to the last one.
+ */
 static size_t find_cluster_files(const char *dir, const char *cluster, char path[PATH_MAX])
 {
 	glob_t files = { 0 };

@@ -7,7 +7,10 @@
 
 #define NODE_NAME_SIZE	256
 
-/* A section name for messages. A struct, so that section_label().text can be passed to printf(). */
+/*
+ * A section name for messages. The array is wrapped in a struct so that it can be returned by
+ * value, and section_label(...).text can be passed to printf().
+ */
 struct section_label {
 	char text[96];
 };

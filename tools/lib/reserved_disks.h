@@ -14,9 +14,11 @@
 #define DISK_REASON_MAX	320
 
 /*
- * Returns false, and sets @reason, if a disk under @device is not listed as a cluster disk, or if
- * that cannot be checked. If this node lists no disks, only a SCSI disk with a reservation is
- * rejected. Returns true if the node has left @cluster.
+ * Checks that all disks under @device are listed as cluster disks. If this node lists no disks,
+ * only a SCSI disk with a reservation is rejected. The check is skipped if the node has left
+ * @cluster.
+ *
+ * Returns false, and sets @reason, if a disk is rejected or cannot be checked.
  */
 bool device_uses_only_cluster_disks(const char *cluster, dev_t device, char *reason);
 

@@ -77,8 +77,8 @@ static void kill_command_tree(pid_t command)
 }
 
 /*
- * Returns true if the command has exited. Reaps other children, but leaves the command a zombie, so
- * that the command's process group ID cannot be reused.
+ * Returns true if the command has exited, and reaps any other exited children. The command itself
+ * is left a zombie, so that its process group ID cannot be reused.
  */
 static bool command_has_exited(pid_t command, siginfo_t *info)
 {

@@ -17,7 +17,8 @@
 #define SUBREAPER_SIGKILL	SIGUSR1
 
 struct subreaper {
-	const char *name;	/* process name of the subreaper; must differ from the parent's */
+	/* The process name of the subreaper, which must differ from the name of the parent. */
+	const char *name;
 	/*
 	 * Optional. Called after the command and all its descendants have exited. If this callback
 	 * is set, the subreaper keeps its inherited file descriptors open.

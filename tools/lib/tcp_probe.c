@@ -24,10 +24,11 @@
  * statelessly and without a rate limit. Each probe has its own source port, below the ephemeral
  * range, because connection tracking passes only one RST per pair of ports.
  */
-#define LOSS_PROBES	64	/* number of probes; one bit each in prober.replies */
+#define LOSS_PROBES	64	/* number of probes (each has a bit in prober.replies) */
 #define LOSS_PORT	(1024 - LOSS_PROBES)
 #define LOSS_WAIT_MS	5	/* timeout for the replies to one probe */
-#define LOSS_SILENT	16	/* probes after which a node that never replied is not awaited */
+/* If a node has replied to none of this many probes, stop waiting for its replies. */
+#define LOSS_SILENT	16
 
 /* Small and full-size probes use different source ports, so a reply shows which got through. */
 enum { SMALL, FULL, SIZES };

@@ -17,11 +17,14 @@ struct vcsi_request {
 	int cmd;
 	uint64_t generation;	/* set for SUBMIT */
 	uint64_t incarnation;	/* set for JOIN and FENCED */
-	uint64_t fence_cookie;	/* @fence_cookie and @nodeid are set for FENCED */
+	/* The next two fields are set only in a FENCED request. */
+	uint64_t fence_cookie;
 	uint32_t nodeid;
-	uint32_t value;		/* FENCED: the result; LEAVE: enum vcs_ub_how */
+	/* The fence result in a FENCED request, or an enum vcs_ub_how in a LEAVE request. */
+	uint32_t value;
 	size_t len;
-	unsigned char data[VCS_OPTIONS_MAX + 1];	/* JOIN: options; SUBMIT: message */
+	/* The options of a JOIN request, or the message of a SUBMIT request. */
+	unsigned char data[VCS_OPTIONS_MAX + 1];
 };
 
 struct vcs_bridge {
@@ -29,7 +32,8 @@ struct vcs_bridge {
 	struct vcs_bridge_ops ops;
 	void *arg;
 	char cluster[VCS_NAME_MAX + 1];
-	uint64_t cookie;	/* from vcs_bridge_claim(); 0 if this handle is not the owner */
+	/* The ownership token from vcs_bridge_claim(), or 0 if this handle is not the owner. */
+	uint64_t cookie;
 	uint64_t generation;	/* generation of the last view that the kernel accepted */
 	bool dispatching;
 

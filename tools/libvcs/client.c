@@ -15,7 +15,8 @@
 #include "socket.h"
 
 struct vcs_client {
-	struct vcsi_socket calls;	/* request socket; also holds the client's last error */
+	/* The socket for requests and replies. It also stores the client's last error. */
+	struct vcsi_socket calls;
 	struct vcsi_socket events;
 	bool subscribed;
 	bool dispatching;

@@ -24,7 +24,8 @@ struct cluster_status {
 
 struct member_dump {
 	struct vcs_view *view;
-	size_t nr_received;	/* members received; may exceed the capacity of @view */
+	/* The number of members received, which may be more than @view has room for. */
+	size_t nr_received;
 };
 
 static int call_and_translate_errno(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)

@@ -23,7 +23,8 @@ struct completion {
 };
 
 struct vcs_listener {
-	struct vcsi_socket calls;	/* request socket; also holds the listener's last error */
+	/* The socket for requests and replies. It also stores the listener's last error. */
+	struct vcsi_socket calls;
 	struct vcsi_socket notify;
 	struct vcs_listener_ops ops;
 	void *arg;
@@ -33,7 +34,8 @@ struct vcs_listener {
 	bool dispatching;
 	bool has_started;
 	bool unregistered;
-	bool completion_failed;		/* sending @completion failed within a callback */
+	/* True if a callback failed to send @completion, which must therefore be resent. */
+	bool completion_failed;
 	struct completion completion;
 
 	/* The last membership change that the kernel has reported. */

@@ -32,21 +32,27 @@ extern const struct vcsi_names vcsi_bridge_names;
 struct vcsi_socket {
 	struct nl_sock *nl;
 	int fd;
-	int family;		/* family ID; 0 if not resolved */
-	int notify_type;	/* nlmsg_type of notifications; 0 to use @family */
-	const char *group_name;	/* multicast group to resolve into @group_id, or NULL */
+	/* The generic netlink family ID, or 0 if it has not been looked up. */
+	int family;
+	/* The nlmsg_type of notifications. If it is 0, notifications have the type @family. */
+	int notify_type;
+	/* The name of the multicast group whose ID is to be stored in @group_id, or NULL. */
+	const char *group_name;
 	uint32_t group_id;
 	uint32_t first_seq;	/* sequence number of the first message in the batch */
-	uint32_t seq;		/* sequence number of the last message; never 0 */
+	/* The sequence number of the last message. Messages never use the number 0. */
+	uint32_t seq;
 	const struct vcsi_names *names;
 	struct nl_msg *tx;
 	void *rx;
 	char *batch;		/* messages to be sent in one datagram */
-	size_t batch_len;	/* bytes in @batch; 0 if there is no batch */
+	/* The number of bytes in @batch, or 0 if no batch is being built. */
+	size_t batch_len;
 	bool tx_overflow;	/* the message being built does not fit */
 	bool has_extack_msg;	/* the last error came with an extended ACK message */
 	bool overrun;		/* the receive buffer has overflowed */
-	vcsi_msg_fn notify_fn;	/* handles unsolicited messages; NULL drops them */
+	/* The callback for unsolicited messages. If it is NULL, they are dropped. */
+	vcsi_msg_fn notify_fn;
 	void *arg;		/* passed to @notify_fn */
 	struct vcs_error error;
 };

@@ -11,9 +11,12 @@
 
 struct vcs_watch {
 	struct vcsi_socket socket;
-	struct vcsi_names names;	/* family to resolve; "nlctrl" during setup */
-	int family;			/* family ID; 0 if not registered */
-	bool notified;			/* a notification arrived; look up the family ID again */
+	/* Names the netlink family to look up: "nlctrl" during setup, then the watched family. */
+	struct vcsi_names names;
+	/* The ID of the watched family, or 0 if the family is not registered. */
+	int family;
+	/* True if a notification has arrived, so the family ID must be looked up again. */
+	bool notified;
 	bool unregistered;		/* the family was unregistered during this dispatch */
 };
 
@@ -33,7 +36,10 @@ static void watch_parse_notification(const struct nlmsghdr *nlh, void *arg)
 		watch->unregistered = true;
 }
 
-/* Look up the netlink family ID, and store it in @watch->family; 0 if the module is not loaded. */
+/*
+ * Look up the netlink family ID, and store it in @watch->family. If the module is not loaded, store
+ * 0.
+ */
 static int watch_resolve_family(struct vcs_watch *watch)
 {
 	int ret;

@@ -14,9 +14,11 @@
  */
 struct cluster_lock {
 	struct vcs_listener *listener;	/* NULL unless the lock is held */
-	uint32_t holder;		/* holder's node ID; 0 until the group has started */
+	/* The ID of the node that holds the lock, or 0 until the group has started. */
+	uint32_t holder;
 	bool is_local;
-	struct vcs_error ended;		/* why the listener was ended; zeroed until then */
+	/* The error with which the listener ended. All zeros until the listener ends. */
+	struct vcs_error ended;
 	int release_fd;			/* eventfd that tells @thread to exit */
 	pthread_t thread;
 };

@@ -23,10 +23,14 @@
 struct known_node {
 	struct known_node *next;
 	uint32_t nodeid;
-	bool is_tombstone;		/* removed; its name and address may have been reused */
+	/* True if the node was removed. Another node may now have its name or address. */
+	bool is_tombstone;
 	char name[NAME_SIZE];		/* "" if unknown */
 	char address[INET6_ADDRSTRLEN];	/* "" if unknown */
-	/* Other node ID that the nodelist has for this address, or 0. */
+	/*
+	 * If the nodelist assigns @address to a different node, this is that node's ID. Otherwise,
+	 * it is 0.
+	 */
 	uint32_t conflicting_id;
 	char label[NAME_SIZE];
 	char label_with_id[NAME_SIZE + sizeof(" (ID 4294967295)")];

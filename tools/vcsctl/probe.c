@@ -40,7 +40,7 @@ struct tagged_ping {
 	char payload[TAGGED_PING_PAYLOAD_MAX];
 };
 
-/* At most this many stale packets are discarded; more than a socket can queue. */
+/* Limit on the number of stale packets to discard. It exceeds what a socket can queue. */
 #define RAW_FLUSH_MAX 1000
 
 /*
@@ -72,7 +72,10 @@ static int raw_socket_open(int family, int protocol, uint32_t offset, uint32_t m
 		close(fd);
 		return -1;
 	}
-	/* Discard packets queued before the filter was attached; bounded in case of a flood. */
+	/*
+	 * Discard the packets that were queued before the filter was attached. The loop is bounded
+	 * so that a flood cannot keep it running.
+	 */
 	for (i = 0; fd >= 0 && i < RAW_FLUSH_MAX && recv(fd, &byte, sizeof(byte), 0) >= 0; i++)
 		;
 	return fd;

@@ -13,7 +13,8 @@
 #define ICMP_PING_BYTES	100	/* ping size that fits any MTU */
 
 struct icmp_probe {
-	int size;		/* packet size including headers; 0 to skip the node */
+	/* The size of the ping, including headers. If it is 0, the node is not pinged. */
+	int size;
 	bool replied;
 	int32_t clock_offset_ms;	/* remote clock minus local clock, or ICMP_NO_TIME */
 };

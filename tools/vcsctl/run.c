@@ -34,8 +34,13 @@ struct run_state {
 	char **command;
 	struct vcs_listener *listener;
 	pid_t reaper;
-	int start_fd;		/* writing a byte here starts the command; -1 once closed */
-	struct vcs_error ended;	/* why the listener was ended; zeroed until then */
+	/*
+	 * A pipe to the command's process, which starts the command when a byte is written. It is
+	 * -1 after the pipe has been closed.
+	 */
+	int start_fd;
+	/* The error with which the listener ended. All zeros until the listener ends. */
+	struct vcs_error ended;
 };
 
 static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,

@@ -29,7 +29,8 @@ struct vcsctl {
 	const struct vcsctl_cmd *cmd;
 	bool json;
 	struct vcs_client *client;	/* NULL until first used */
-	struct node_directory *node_directories;	/* node name cache; see node_name.c */
+	/* The cache of node names, which node_name.c maintains. */
+	struct node_directory *node_directories;
 };
 
 struct vcsctl_cmd {
@@ -176,9 +177,12 @@ struct vcsctl_wait_spec {
 	 * polling interval.
 	 */
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *arg);
-	unsigned int seconds;	/* timeout; 0 for none */
-	unsigned int poll_s;	/* interval for polling the state; 0 for the default */
-	int signals;		/* signalfd that interrupts the wait; 0 for none */
+	/* How long to wait. If it is 0, there is no time limit. */
+	unsigned int seconds;
+	/* The interval for polling the cluster state. If it is 0, the default is used. */
+	unsigned int poll_s;
+	/* A signalfd that interrupts the wait, or 0 if there is none. */
+	int signals;
 	bool new_incarnation;	/* ignore "left" events of an earlier incarnation */
 	bool check_first;	/* check the current state before waiting for an event */
 };

@@ -18,8 +18,10 @@
 struct wait_state {
 	struct vcsctl *ctl;
 	const struct vcsctl_wait_spec *spec;
-	int code;		/* exit code; -1 while still waiting */
-	int64_t seq;		/* last event_seq; 0 before the first event */
+	/* The exit code of the wait, or -1 while the wait continues. */
+	int code;
+	/* The event_seq of the last event, or 0 before the first event. */
+	int64_t seq;
 	bool gap;
 };
 

@@ -14,9 +14,12 @@ enum check_status {
 struct check {
 	struct vcsctl *ctl;
 	const struct conf *conf;
-	const struct conf_node *self;	/* the local node; NULL if @conf has no nodes */
-	json_t *cluster;	/* status from the kernel; NULL if this node has not joined */
-	json_t *nodes;		/* from nodes_collect(); NULL if this node has not joined */
+	/* The local node's entry in @conf, or NULL if @conf lists no nodes. */
+	const struct conf_node *self;
+	/* The cluster status from the kernel, or NULL if this node has not joined. */
+	json_t *cluster;
+	/* The result of nodes_collect(), or NULL if this node has not joined. */
+	json_t *nodes;
 	json_t *results;
 	bool failed;
 };

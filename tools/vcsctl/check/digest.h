@@ -21,7 +21,8 @@ enum config_item {
 #define DIGEST_NODES_MAX	REACH_MAX
 
 struct config_digest {
-	uint64_t items[NR_CONFIG_ITEMS];	/* 0 if the item's file is missing or invalid */
+	/* The digest of each item, or 0 if the item's file is missing or invalid. */
+	uint64_t items[NR_CONFIG_ITEMS];
 	char version[DIGEST_VERSION_SIZE];	/* CONFIG_ITEM_VERSION as text */
 	bool disks_are_applied;			/* result of disk_list_is_applied() */
 };

@@ -27,7 +27,10 @@
 #define QUERY_ATTEMPTS		4
 #define QUERY_ATTEMPT_MS	500
 
-/* Payload of PING_DIGEST_REPLY. A query names no cluster, so every vcs@ instance replies. */
+/*
+ * The payload of PING_DIGEST_REPLY. A query does not name a cluster, so the vcs@ service of each
+ * cluster on the host sends its own reply.
+ */
 struct digest_reply {
 	uint64_t items[NR_CONFIG_ITEMS];	/* big-endian */
 	char version[DIGEST_VERSION_SIZE];

@@ -15,7 +15,7 @@ struct digest_peer {
 /* The nodes of a cluster, including the local node, sorted by node ID. */
 struct digest_exchange {
 	const char *cluster;
-	uint32_t local;			/* local node ID; 0 if unknown */
+	uint32_t local;			/* ID of the local node, or 0 if unknown */
 	struct sockaddr_storage local_addr;
 	size_t nr;
 	struct digest_peer peers[DIGEST_NODES_MAX];

@@ -13,8 +13,9 @@
 #define STORE_SLACK_S 10
 
 /*
- * Returns true if the modification time @changed_s is after the join time @joined_s. Returns false
- * if @changed_s is before the boot or in the future, because the clock must then have been wrong.
+ * Returns true if a file's modification time @changed_s is after the join time @joined_s. A
+ * modification time before the boot or in the future is ignored, because the clock must have been
+ * wrong when the file was written.
  */
 static bool is_modified_since_join(time_t changed_s, int64_t joined_s)
 {

@@ -104,8 +104,9 @@ static bool link_replies_to_ping(const json_t *link, int size)
 }
 
 /*
- * Returns true if a connection attempt to the peer's DLM port over @link gets no response. The
- * probe uses the addresses of @link, whereas the DLM's packets carry the addresses of link 0 on
+ * Probes the peer's DLM port over @link. Returns true if the connection attempt gets no response.
+ *
+ * The probe uses the addresses of @link, whereas the DLM's packets carry the addresses of link 0 on
  * every link. The probe therefore misses firewall rules that match only the addresses of link 0.
  */
 static bool link_blocks_dlm_port(const struct check *check, const json_t *link, int number)

@@ -18,13 +18,16 @@
 #define CLOCK_SKEW_MAX_MS	2000
 
 struct peer_link {
-	int mtu;		/* MTU of the route to the node; 0 if there is no route */
-	int port;		/* heartbeat port; 0 unless the provider is cman */
+	/* The MTU of the route to the node, or 0 if there is no route. */
+	int mtu;
+	/* The node's UDP port for heartbeats, or 0 if the provider is not cman. */
+	int port;
 	int udp;		/* socket connected to @port */
 	bool udp_sent;
-	char *absence_reason;	/* why the node is not a member; NULL if member or unknown */
-	bool refused;		/* not a member because of a configuration mismatch */
-	bool left;		/* not a member because it left cleanly */
+	/* Why the node is not a member. NULL if it is a member, or if the reason is unknown. */
+	char *absence_reason;
+	bool refused;		/* the node's join was refused: configuration mismatch */
+	bool left;		/* the node left the cluster cleanly */
 };
 
 struct network_check {
@@ -148,9 +151,11 @@ static void check_clock_offset(struct check *check, const char *name, int32_t of
 }
 
 /*
- * For a peer that does not respond to ping, returns advice on how to form a two-node cluster
- * without that peer. Returns "" if the advice does not apply, or if the peer has sent cluster
- * packets, because the peer may then be running behind a firewall that drops ping.
+ * Returns advice on how to form a two-node cluster without a peer that does not respond to ping, or
+ * "" if the advice does not apply.
+ *
+ * No advice is given if the peer has sent cluster packets, because the peer may then be running
+ * behind a firewall that drops ping.
  */
 static const char *unreachable_node_advice(const struct check *check, const struct peer_link *link)
 {

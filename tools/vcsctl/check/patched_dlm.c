@@ -13,9 +13,9 @@
 #define MODULES_DIR	"/lib/modules/"
 
 /*
- * Report that kernel @release lacks the patched DLM. The result is FAIL if the loaded DLM has the
- * direct I/O fix and @release is not older than the running kernel, because the fix could be lost
- * at the next boot.
+ * Report that kernel @release lacks the patched DLM. This is normally a warning. It is a failure if
+ * the next boot could lose the direct I/O fix, that is, if the loaded DLM has the fix and @release
+ * is not older than the running kernel.
  */
 static void report_missing_patched_dlm(struct check *check, const char *release,
 				       const char *running)

@@ -39,9 +39,10 @@ static bool config_digests_allow_join(const struct config_digest *a, const struc
 }
 
 /*
- * Diagnose a stuck join. If the join is stuck although a peer runs the cluster service with the
- * same configuration, a firewall is probably blocking that peer's heartbeats. Reports such peers
- * together with @reason, and returns true if there are any.
+ * Diagnose a stuck join: report the peers that run the cluster service with the same configuration,
+ * together with @reason. Returns true if there are any.
+ *
+ * The join should succeed with such a peer, so a firewall is probably blocking its heartbeats.
  */
 static bool report_firewalled_nodes(struct check *check, const char *reason)
 {

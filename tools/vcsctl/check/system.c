@@ -79,9 +79,11 @@ static bool files_differ(const char *first_path, const char *second_path)
 }
 
 /*
- * Returns true if the process at @exe (/proc/PID/exe) runs program @name, and the installed binary
- * now differs from the running one. The "(deleted)" suffix alone does not show this, because
- * reinstalling the same build also deletes the old file.
+ * Detects a daemon that still runs an outdated binary. Returns true if the process at @exe
+ * (/proc/PID/exe) runs program @name, and the installed binary differs from the running one.
+ *
+ * The files are compared because the "(deleted)" suffix is not enough: reinstalling the same build
+ * also deletes the old file.
  */
 static bool executable_was_replaced(const char *exe, const char *name)
 {

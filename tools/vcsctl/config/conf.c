@@ -25,7 +25,8 @@
 struct conf_parser {
 	struct ini_file file;		/* must be first: callbacks cast it to struct conf_parser */
 	struct conf *conf;
-	struct conf_node *node;		/* node being parsed; NULL in [cluster] */
+	/* The node whose section is being parsed, or NULL in the [cluster] section. */
+	struct conf_node *node;
 	bool in_cluster;
 };
 

@@ -20,12 +20,14 @@
 struct conf_node {
 	uint32_t nodeid;
 	uint32_t votes;
-	uint16_t port;		/* UDP port in host byte order; 0 to use conf_port() */
+	/* The UDP port, in host byte order. If it is 0, the node uses conf_port(). */
+	uint16_t port;
 	int line;		/* line number of the [node N] header */
-	int family;		/* address family; 0 if the node has no address */
-	struct in6_addr addr;	/* AF_INET uses the first 4 bytes */
+	/* The address family of @addr, or 0 if the node has no address. */
+	int family;
+	struct in6_addr addr;	/* an IPv4 address occupies the first 4 bytes */
 	struct link_addr links[VCS_LINKS_MAX];	/* links[0] is a copy of @family and @addr */
-	char name[256];		/* host name; may be empty */
+	char name[256];		/* host name, or "" if none is configured */
 };
 
 /* An entry of [cluster], which is passed to the kernel as a join option. */
@@ -41,10 +43,12 @@ struct conf {
 	char nodelist_path[4096];	/* the stored nodelist; see nodelist/store.h */
 	char fence_path[4096];
 	char provider[VCS_NAME_MAX + 1];
-	bool no_key;		/* no cluster key: auth=none, or the provider uses none */
+	/* True if there is no cluster key: either auth=none is set, or the provider uses no key. */
+	bool no_key;
 	size_t nr_options;
 	struct conf_option *options;
-	char *disks;		/* "disk =" lines in vcs_disk_list.h format, or NULL */
+	/* The "disk =" lines in the format of vcs_disk_list.h, or NULL if there are none. */
+	char *disks;
 	size_t nr_nodes;
 	struct conf_node *nodes;
 };
@@ -98,9 +102,11 @@ const struct conf_node *conf_find_node_for_host(const struct conf *conf,
 						char *error, size_t len);
 
 /*
- * Save the node ID of @self on disk. Fails if this host last joined as a different node of @conf:
- * the host may have been given the address of @self by mistake, and a fence would then hit the
- * wrong host. Does nothing if the host name matches the name of @self. Returns an exit code.
+ * Check that this host's node ID has not changed since the last join, and save the ID of @self on
+ * disk. Does nothing if the host name matches the name of @self. Returns an exit code.
+ *
+ * The check fails if this host last joined as a different node of @conf. The host may have been
+ * given the address of @self by mistake, and a fence would then hit the wrong host.
  */
 int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self);
 
@@ -112,7 +118,8 @@ int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self)
 struct host {
 	char name[256];			/* empty if only an address was given */
 	char address[INET6_ADDRSTRLEN];
-	struct link_addr links[VCS_LINKS_MAX];	/* one per link; link 0 is @address */
+	/* The address on each link. The address on link 0 is the same as @address. */
+	struct link_addr links[VCS_LINKS_MAX];
 };
 
 /* Parse a node argument, resolving the host name if necessary. Returns an exit code. */

@@ -184,8 +184,8 @@ static struct config *fence_conf_parse_text(const struct conf *conf, char *text,
 }
 
 /*
- * Returns the ID of a node that needs a fence device but has none, or 0. This happens, for example,
- * if fence.conf sets "plug" only for other nodes.
+ * Finds a node that needs a fence device but has none, for example because fence.conf sets "plug"
+ * only for other nodes. Returns the node's ID, or 0 if there is no such node.
  */
 static uint32_t find_unfenceable_node(const struct conf *conf, const struct config *config)
 {
@@ -202,10 +202,12 @@ static uint32_t find_unfenceable_node(const struct conf *conf, const struct conf
 }
 
 /*
- * Returns true if @nodeid needs its own section in fence.conf. If the file has no node sections,
- * the plug number defaults to the node ID. That default is unsafe for a node that is added after
- * another node was removed, because the new node gets a new ID but might use the removed node's
- * plug.
+ * Returns true if @nodeid needs its own section in fence.conf. That is always so if the file
+ * already has node sections.
+ *
+ * Without node sections, the plug number defaults to the node ID. That default is unsafe for a node
+ * that is added after another node was removed, because the new node gets a new ID but might use
+ * the removed node's plug.
  */
 static bool node_needs_fence_section(const struct conf *conf, const struct config *config,
 				     uint32_t nodeid)

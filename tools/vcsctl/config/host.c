@@ -211,8 +211,9 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 }
 
 /*
- * Returns true in the initial network namespace, or if the namespace cannot be determined. The node
- * ID saved on disk applies only there: other namespaces may run other nodes on this host.
+ * Returns true if this process is in the initial network namespace, or if that cannot be
+ * determined. The node ID saved on disk applies only to the initial namespace, because other
+ * namespaces may run other nodes on this host.
  */
 static bool is_in_init_netns(void)
 {

@@ -137,8 +137,9 @@ static bool query_reserve_module_disk(const struct conf *conf, const char *wwid,
 }
 
 /*
- * Returns true if this node has applied @disk->state: the kernel has the same state, the disk is
- * unused in state REMOVING, and this node's key is registered if the disk is active or being added.
+ * Returns true if this node has applied @disk->state. The kernel must have the same state. In
+ * addition, a disk in state REMOVING must be unused, and a disk that is active or being added must
+ * have this node's key registered.
  */
 static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk *disk)
 {

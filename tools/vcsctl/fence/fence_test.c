@@ -41,11 +41,15 @@ struct liveness {
 	const struct conf *conf;
 	const struct conf_node *self;
 	int healthy_score;
-	/* shell script that counts writable disks; if NULL, liveness is tested with ping instead */
+	/*
+	 * A shell script that counts the writable disks. If it is NULL, liveness is tested with
+	 * ping instead.
+	 */
 	char *write_script;
 };
 
-#define DISKS_MAX	125	/* the disk count is returned as an exit status; 126+ is reserved */
+/* The script returns the disk count as its exit status, and the shell reserves 126 and above. */
+#define DISKS_MAX	125
 
 /*
  * A node that is fenced by a SCSI reservation can still read, so the test must write. The script
@@ -174,9 +178,16 @@ struct fence_test {
 	const char *label;		/* name of @node in messages */
 	struct config *config;
 	struct target *target;
-	const struct device *device;	/* selected device; see next_device_under_test() */
+	/*
+	 * The device that was selected for the test. next_device_under_test() finds the devices
+	 * that are tested together with it.
+	 */
+	const struct device *device;
 	uint64_t took_ms;		/* how long the agents took to fence the node */
-	/* ID stored in the distrust records that this test adds, so that it removes no others. */
+	/*
+	 * The ID of the distrust records that this test adds. The test removes only the records
+	 * that have this ID.
+	 */
 	char record_id[DISTRUST_INCARNATION_SIZE];
 	struct liveness liveness;
 	/* Liveness scores before and after the fence, indexed like conf.nodes. */
@@ -387,9 +398,10 @@ static void clear_device_distrust(const struct fence_test *test, const struct de
 }
 
 /*
- * Mark the power devices as distrusted before the test. The mark is removed if the test passes. A
- * device that controls the wrong host must not be used again (safety.rst, S10). Marking the device
- * afterwards could be too late, because the device may power off the local host.
+ * Mark the power devices as distrusted before the test. The mark is removed if the test passes.
+ *
+ * A device that controls the wrong host must not be used again (safety.rst, S10). If that wrong
+ * host is the local one, the test powers it off, and could not mark the device afterwards.
  */
 static void add_provisional_distrust(struct fence_test *test)
 {

@@ -148,8 +148,9 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 
 struct device_report {
 	size_t index;		/* position in the list of block devices */
-	dev_t gfs2_device;	/* 0 unless the device holds a GFS2 filesystem of any cluster */
-	/* empty unless the device holds a GFS2 filesystem of this cluster */
+	/* The device number if the device holds GFS2 of any cluster, and otherwise 0. */
+	dev_t gfs2_device;
+	/* The lock table if the device holds GFS2 of this cluster, and otherwise "". */
 	char lock_table[GFS2_LOCKNAME_LEN];
 	bool journals_located;
 	struct journal_activity activity;
@@ -166,7 +167,8 @@ struct device_scan {
 };
 
 struct log_header {
-	uint64_t position;	/* sequence number + 1; 0 if no header was found */
+	/* The header's sequence number plus 1, or 0 if no header was found. */
+	uint64_t position;
 	bool unclean;
 };
 
@@ -244,10 +246,12 @@ static bool local_journal_is_live(const char *lock_table)
 }
 
 /*
- * Returns the ID of the journal that the local mount writes to, or -1. Trust the sysfs file "jid"
- * only while the journal is live. The file shows 0 while the mount is still waiting for its ID, and
- * after a withdrawal it shows an ID that may now belong to another node. A spectator mount never
- * has a live journal.
+ * Returns the ID of the journal that the local mount writes to, or -1 if there is none, as for a
+ * spectator mount.
+ *
+ * The sysfs file "jid" is reliable only while the journal is live. The file shows 0 while the mount
+ * is still waiting for its ID, and after a withdrawal it shows an ID that may now belong to another
+ * node.
  */
 static int local_journal_id(const char *lock_table)
 {
@@ -396,10 +400,11 @@ static bool sysfs_has_file(const char *sysfs, const char *pattern)
 }
 
 /*
- * Returns true if the block device has a device number and at least MIN_DEVICE_SECTORS sectors, and
- * neither the device nor its parent has holders. If there are holders, the device stacked on top is
- * examined instead. Examining each path of a multipath device would make a readable disk look
- * unreadable whenever one path has failed.
+ * Decides whether to scan a block device for GFS2. Returns true if the device has a device number
+ * and at least MIN_DEVICE_SECTORS sectors, and neither the device nor its parent has holders.
+ *
+ * If there are holders, the device stacked on top is scanned instead. Scanning each path of a
+ * multipath device would make a readable disk look unreadable whenever one path has failed.
  */
 static bool device_should_be_examined(const char *sysfs)
 {

@@ -19,7 +19,10 @@ struct cluster_snapshot {
 struct journal_peers {
 	/* Bitmap of the journals that belong to live peers. */
 	uint64_t journals;
-	/* A live peer that has the filesystem mounted, but whose journal ID is unknown; or 0. */
+	/*
+	 * The ID of a live peer that has the filesystem mounted, but whose journal ID is unknown.
+	 * It is 0 if there is no such peer.
+	 */
 	uint32_t unidentified_node;
 	/*
 	 * Number of journals outside @journals that may be active without counting as an unknown
@@ -62,9 +65,15 @@ struct journal_activity {
 	/* Lock table of a filesystem in which an unknown node is writing to journal @journal. */
 	char active[GFS2_LOCKNAME_LEN];
 	unsigned int journal;
-	/* The writer's node ID if only its disk heartbeat revealed it; otherwise 0. */
+	/*
+	 * The writer's node ID, if the writer was detected only by its disk heartbeat. Otherwise,
+	 * the field is 0.
+	 */
 	uint32_t heartbeat_node;
-	/* A live peer whose journal ID is unknown, and which may own @journal; 0 if none. */
+	/*
+	 * The ID of a live peer that may own @journal, because the peer's journal ID is unknown. It
+	 * is 0 if there is no such peer.
+	 */
 	uint32_t possible_owner;
 	/* Lock table of a filesystem with an unclean journal that has no known owner. */
 	char unclean[GFS2_LOCKNAME_LEN];

@@ -48,22 +48,33 @@ enum power_state { POWER_UNKNOWN = -1, POWER_ON = 0, POWER_OFF = 2 };
 struct override {
 	struct vcsctl *ctl;
 	struct conf conf;
-	/* The nodes that the administrator says are off; .family is 0 if the address is unknown. */
+	/*
+	 * The nodes that the administrator has declared powered off. If a node's address is
+	 * unknown, its .family is 0.
+	 */
 	struct conf_node nodes[VCS_NODELIST_MAX_NODES];
-	/* The fence devices of each of @nodes; NULL for a node that has no usable device. */
+	/*
+	 * The fence devices of each of @nodes. An entry is NULL if the node has no usable device.
+	 */
 	struct target *targets[VCS_NODELIST_MAX_NODES];
 	size_t nr_nodes;
 	struct cluster_snapshot snapshot;
 	/* The local node ID, which comes from the nodelist until the join has completed. */
 	uint32_t self;
-	/* In an even split, the half that includes this node ID keeps quorum; 0 if none. */
+	/*
+	 * The ID of the node whose half keeps quorum in an even split, or 0 if there is no
+	 * tie-breaker.
+	 */
 	uint32_t tie_breaker;
 	bool several_clusters;
 	/* The local fence.conf may be outdated, because the latest nodelist is not stored yet. */
 	bool fence_conf_outdated;
 	/* For at least one node, the fence devices did not confirm the power-off. */
 	bool unverified;
-	/* For each of @nodes, whether this command recorded it as off; undone on failure. */
+	/*
+	 * For each of @nodes, whether this command has recorded the node as powered off. These
+	 * records are removed if the override fails.
+	 */
 	bool recorded[VCS_NODELIST_MAX_NODES];
 };
 
@@ -212,7 +223,10 @@ static enum power_state query_node_power(const struct override *override,
 static int check_missing_nodes_lack_quorum(const struct override *override)
 {
 	int64_t votes = vcs_json_int(override->snapshot.cluster, "expected_votes");
-	/* The tie-breaker's ID; set to 0 once that node is known to be a live member or off. */
+	/*
+	 * The tie-breaker's ID. It is set to 0 once that node is known to be a live member or to be
+	 * off.
+	 */
 	uint32_t tie_breaker = override->tie_breaker;
 	const struct conf_node *powered = NULL;
 	enum power_state state;
@@ -494,9 +508,11 @@ static int check_no_unknown_gfs2_writer(const struct override *override,
 #define GFS2_NAME_MAX	30
 
 /*
- * Returns the name of @member's lockspace if the lockspace could be a GFS2 filesystem whose disk is
- * not in @found. Otherwise returns NULL. Also returns NULL if this node uses the lockspace too:
- * since this node has no GFS2 disk for it, the lockspace must belong to another DLM application.
+ * Checks whether @member's lockspace could be a GFS2 filesystem whose disk is not in @found.
+ * Returns the name of the lockspace if so, and otherwise NULL.
+ *
+ * A lockspace that this node also uses is ruled out. Since this node uses it without a GFS2 disk,
+ * it must belong to another DLM application.
  */
 static const char *lockspace_name_if_disk_missing(const struct cluster_snapshot *snapshot,
 						  const json_t *member, const json_t *found)
@@ -594,8 +610,9 @@ static int check_no_journal_activity(const struct override *override, unsigned i
 }
 
 /*
- * Returns true if any node uses vcs_dlm, whose lockspace groups have the level "fs". Also check
- * whether vcs_dlm is loaded here, because no groups are listed until this node has joined.
+ * Returns true if any node uses vcs_dlm. Such a node is recognized by its lockspace groups, which
+ * have the level "fs". No groups are listed until this node has joined, so it also counts if
+ * vcs_dlm is loaded here.
  */
 static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
 {
@@ -763,10 +780,13 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 }
 
 /*
- * Refuse the join if a journal is unclean and another node in fence.conf is powered on. Neither
- * fact is enough on its own: the journal could be unclean because this node crashed, and the
- * powered-on node may never have been added to the cluster. Skip this check if NAME.nodelist
- * exists: that file cannot be edited by hand, so no node can have been deleted from it by mistake.
+ * Look for signs that a running node was deleted from the nodelist by hand. Refuse the join if
+ * another host is writing to GFS2, or if a journal is unclean and another node in fence.conf is
+ * powered on.
+ *
+ * The second test needs both facts: the journal could be unclean because this node crashed, and the
+ * powered-on node may never have been added to the cluster. That test is skipped if NAME.nodelist
+ * exists, because that file cannot be edited by hand.
  *
  * Treat a filesystem that cannot be examined like one with an unclean journal. Such a filesystem
  * alone must not prevent the join, because a shared logical volume is never active before the join.

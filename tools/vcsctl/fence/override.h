@@ -18,11 +18,14 @@ int override_verify_nodes_off(struct vcsctl *ctl, const char *cluster,
 			      const uint32_t *nodeids, size_t nr);
 
 /*
- * Check that it is safe to join with a nodelist that contains only @self. A single node is always
- * quorate and never fences, so neither quorum nor fencing would prevent a split brain. Fails if
- * another host is writing to a GFS2 filesystem of @cluster. Also fails if another node in
- * fence.conf is powered on while a journal is unclean or unavailable. @cluster is a cluster name or
- * the path of its configuration file. Returns an exit code.
+ * Check that it is safe to join with a nodelist that contains only @self. @cluster is a cluster
+ * name or the path of its configuration file. Returns an exit code.
+ *
+ * The check fails if another host is writing to a GFS2 filesystem of @cluster, or if another node
+ * in fence.conf is powered on while a journal is unclean or unavailable.
+ *
+ * The check is needed because a single node is always quorate and never fences, so neither quorum
+ * nor fencing would prevent a split brain.
  */
 int override_verify_single_node_join(struct vcsctl *ctl, const char *cluster, uint32_t self);
 

@@ -33,7 +33,10 @@
  * removed by the fence reboots and drops out of the view within this time.
  */
 #define SETTLE_S		6
-/* The digest for test_record_save(); reservations have no device settings to hash. */
+/*
+ * The digest to pass to test_record_save(). It is a constant, because reservations have no device
+ * settings to hash.
+ */
 #define RESERVE_DIGEST		0
 
 struct reserve_test {
@@ -41,7 +44,7 @@ struct reserve_test {
 	const char *cluster;
 	const struct conf_node *node;	/* the node under test */
 	const char *label;		/* name of @node in messages */
-	json_t *member;			/* @node before the test */
+	json_t *member;			/* the target's member entry before the test */
 	json_t *members;		/* all members before the test */
 	bool has_watchdog;
 	uint64_t reset_ms;		/* time from the last watchdog keepalive to the reset */
@@ -216,10 +219,12 @@ static json_t *wait_until_target_is_fenced(const struct reserve_test *test, bool
 }
 
 /*
- * Returns true if @fence was carried out with reservations. The method "lease" counts as well as
- * "reserve", because a node's lease expires only after its key has been preempted. The method
- * "before-removal" with the state "storage-fenced" also qualifies: only reservations can
- * storage-fence a node that is still in the view of a two-node cluster.
+ * Returns true if @fence was carried out with reservations. Three fence methods qualify:
+ *
+ * - "reserve".
+ * - "lease", because a node's lease expires only after its key has been preempted.
+ * - "before-removal" with the state "storage-fenced", because only reservations can storage-fence a
+ *   node that is still in the view of a two-node cluster.
  */
 static bool fence_used_reservations(const json_t *fence)
 {

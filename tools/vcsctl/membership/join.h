@@ -11,15 +11,19 @@
 struct join_request {
 	const char *cluster;
 	const char *provider;
-	const char *key_file;		/* NULL to join without a key */
+	/* The path of the key file, or NULL to join without a key. */
+	const char *key_file;
 	char options[VCS_OPTIONS_MAX + 1];
 	struct conf *conf;		/* NULL when joining without a configuration file */
 	bool wait;
-	unsigned int seconds;		/* how long to wait for the join; 0 for no limit */
-	int signals;			/* signalfd that interrupts the wait; 0 for none */
+	/* How long to wait for the join. If it is 0, there is no time limit. */
+	unsigned int seconds;
+	/* A signalfd that interrupts the wait, or 0 if there is none. */
+	int signals;
 	void (*on_log)(const json_t *event);
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *join);
-	bool adopt_existing;		/* succeed if already joined with different options */
+	/* If true, succeed even if this node has already joined with different options. */
+	bool adopt_existing;
 };
 
 /* Append comma-separated options. Exits if they do not fit. */

@@ -15,7 +15,8 @@ struct add_args {
 	uint32_t nodeid;
 	uint32_t votes;
 	bool is_witness;
-	json_t *fence;		/* the node's fence.conf sections; NULL if it needs none */
+	/* The node's sections of fence.conf, or NULL if the node needs none. */
+	json_t *fence;
 };
 
 /*
@@ -251,7 +252,11 @@ struct remove_args {
 	/* For each of @nodeids, whether to confirm its fence once the removal has been forced. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
-	bool may_be_outdated;	/* a node to remove may not know that it has no vote */
+	/*
+	 * True if a node that is to be removed has no vote and is not in the view. That node may
+	 * have an older nodelist, in which it still has a vote.
+	 */
+	bool may_be_outdated;
 };
 
 static int mark_nodes_removed_in_nodelist(struct change *change, struct nodelist *nodelist,
@@ -477,9 +482,9 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 }
 
 /*
- * Returns true if this command may confirm the fence of @nodeid after forcing its removal. Returns
- * false if the node is already marked as removed and no nodelist change is in progress
- * (config_version is an even number).
+ * Decides whether this command may confirm the fence of @nodeid after forcing its removal. Returns
+ * true if the node is still active in the nodelist, or if a nodelist change is in progress
+ * (config_version is odd).
  */
 static bool removal_may_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 {
@@ -538,7 +543,8 @@ struct set_args {
 	uint32_t nodeid;
 	bool has_votes;
 	uint32_t votes;
-	const char *address;	/* new address; NULL to keep the current one */
+	/* The node's new address, or NULL to keep the current address. */
+	const char *address;
 	bool has_fence;
 	json_t *fence;
 };

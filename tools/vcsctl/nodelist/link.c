@@ -252,9 +252,10 @@ static int set_timeout_in_nodelist(struct change *change, struct nodelist *nodel
 }
 
 /*
- * Returns true if the failure timeout may be too long for the reservation lease. A @timeout_ms of 0
- * selects the timing in NAME.conf. The timeout of every timing profile is short enough, but
- * explicit heartbeat and dead_threshold options can make the timeout too long.
+ * Returns true if the failure timeout @timeout_ms may be too long for the reservation lease.
+ *
+ * If @timeout_ms is 0, the timing in NAME.conf applies. Every timing profile is short enough, so
+ * the result is then true only if NAME.conf sets the option heartbeat or dead_threshold.
  */
 static bool timeout_may_outlast_lease(const struct conf *conf, uint32_t timeout_ms)
 {

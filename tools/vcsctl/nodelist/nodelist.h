@@ -26,7 +26,8 @@ struct nodelist_entry {
 	enum vcs_nodelist_state state;
 	int family;
 	struct in6_addr addr;
-	struct node_links links;	/* link 0 is read-only here; set @addr instead */
+	/* The node's links. To change the address of link 0, set @addr instead. */
+	struct node_links links;
 	uint16_t port;
 	bool has_stored;
 	bool outdated;			/* the node was missing when quorum was forced */
@@ -34,18 +35,24 @@ struct nodelist_entry {
 
 struct nodelist {
 	uint64_t config_version;	/* odd while a change is in progress */
-	int64_t stored_version;		/* config_version on the local disk; -1 if unknown */
+	/* The config_version that this node has stored on disk, or -1 if it is unknown. */
+	int64_t stored_version;
 	uint32_t self;
 	uint32_t nr_keys;
 	bool two_node;
-	uint32_t fence_delay_ms;	/* two-node fence delay; 0 to use NAME.conf's value */
-	uint32_t failure_timeout_ms;	/* 0 to use the timing from NAME.conf */
+	/* The fence delay of a two-node cluster. If it is 0, the value in NAME.conf applies. */
+	uint32_t fence_delay_ms;
+	/* The failure timeout. If it is 0, the timing in NAME.conf applies. */
+	uint32_t failure_timeout_ms;
 	size_t nr;
 	struct nodelist_entry nodes[VCS_NODELIST_MAX_NODES];
 	json_t *user_data;
 	bool has_key;
 	unsigned char key[VCS_KEY_LEN];
-	size_t blob_len;	/* size of @blob; 0 if this nodelist must not be stored */
+	/*
+	 * The size of @blob, the serialized nodelist. If it is 0, this nodelist must not be stored.
+	 */
+	size_t blob_len;
 	unsigned char blob[VCS_NODELIST_BLOB_MAX];
 };
 
@@ -88,7 +95,10 @@ struct change {
 	struct conf conf;
 	struct nodelist nodelist;	/* the nodelist as last read from the kernel */
 	uint64_t base_version;		/* config_version before this command */
-	/* config_version once the submitted change is complete; 0 if no change is pending */
+	/*
+	 * The config_version that the nodelist will have once the submitted change is complete, or
+	 * 0 if no change is pending.
+	 */
 	uint64_t expected_version;
 	bool force;			/* submit the change even without quorum */
 	bool was_forced;		/* the kernel has accepted a forced change */

@@ -263,13 +263,14 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 
 /*
  * Returns true if this node has missed a fence.conf update, for example because it was restored
- * from a backup. An outdated fence.conf could power off the wrong host, so the caller must not
- * store the nodelist. vcs-fenced then refuses to fence.
+ * from a backup. A missed update is ignored in two cases:
  *
- * A missed update is ignored in two cases:
  * - The nodelist file is already up to date.
  * - This node has been completely removed from the cluster. It will never fence again, and it must
  *   be able to record its own removal (safety.rst, T3).
+ *
+ * If the result is true, the caller must not store the nodelist. As long as the nodelist is not
+ * stored, vcs-fenced refuses to fence, so the outdated fence.conf cannot power off the wrong host.
  */
 static bool local_fence_conf_is_stale(const struct conf *conf, struct nodelist *nodelist)
 {
@@ -347,7 +348,10 @@ static enum store_result store_nodelist_and_notify_kernel(struct vcsctl *ctl, st
 
 enum store_result store_nodelist_if_new(struct vcsctl *ctl, struct conf *conf)
 {
-	/* Makes the first call write the files, so that NAME.key and NAME.conf are regenerated. */
+	/*
+	 * Until this flag is set, the files are written even if the nodelist is not new. This
+	 * regenerates NAME.key and NAME.conf at startup.
+	 */
 	static bool stored_once;
 	enum store_result result = STORE_DONE;
 	struct nodelist nodelist;

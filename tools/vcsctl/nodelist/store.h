@@ -19,8 +19,10 @@
 
 enum store_result {
 	STORE_DONE,
-	STORE_FAILED,	/* see get_last_store_error(); retry later */
-	STORE_REMOVED,	/* stored, but this node was removed and must leave */
+	/* Storing failed, and should be retried later. get_last_store_error() says why. */
+	STORE_FAILED,
+	/* The nodelist was stored, but this node has been removed from it and must leave. */
+	STORE_REMOVED,
 };
 
 /*

@@ -160,8 +160,8 @@ const char *format_rejoin_advice(const char *cluster, char text[STALL_TEXT_MAX])
 }
 
 /*
- * Returns true if no process is listening on vcs-dlmd's socket. Returns false if that cannot be
- * determined, for example because the caller has no permission to connect.
+ * Returns true if vcs-dlmd is known to be stopped, because no process is listening on its socket.
+ * Any other failure to connect, such as a lack of permission, gives false.
  */
 static bool dlmd_is_stopped(void)
 {

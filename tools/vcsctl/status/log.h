@@ -9,16 +9,22 @@
 struct log_reader {
 	struct vcsctl *ctl;
 	const char *cluster;
-	uint32_t nodeid;	/* show only the entries about this node; 0 for all */
+	/* If this is nonzero, show only the entries about this node. */
+	uint32_t nodeid;
 	time_t since;		/* show only the entries from this time on */
-	time_t today;		/* vcsctl's start time; the date is shown for other days */
+	/* The time at which vcsctl started. Entries from other days are shown with their date. */
+	time_t today;
 	FILE *out;
 
-	/* Sequence number and time of the newest entry read so far; 0 if none. */
+	/*
+	 * The sequence number and time of the newest entry read so far. Both are 0 until an entry
+	 * has been read.
+	 */
 	int64_t last_seq;
 	int64_t last_time_ns;
 	bool show_date;
-	int node_width;		/* NODE column width; 0 until the header row is printed */
+	/* The width of the NODE column, or 0 until the header row has been printed. */
+	int node_width;
 };
 
 /* Parse an age such as "10m", or a local date or time. Returns false if @text is neither. */

@@ -21,12 +21,15 @@
 
 struct monitor {
 	struct vcsctl *ctl;	/* ctl->client is NULL while the module is unloaded */
-	const char *cluster;	/* the cluster to monitor; NULL for all clusters */
+	/* The cluster to monitor, or NULL to monitor all clusters. */
+	const char *cluster;
 	struct vcs_watch *watch;
 	const char *resync_reason;	/* why the state must be printed again, or NULL */
-	int64_t seq;			/* last event_seq; 0 before the first event */
+	/* The event_seq of the last event, or 0 before the first event. */
+	int64_t seq;
 	int64_t since_ns;		/* when monitoring started */
-	json_t *log_seqs;		/* last log_seq printed, by cluster name */
+	/* Maps each cluster name to the log_seq of the last log entry printed. */
+	json_t *log_seqs;
 };
 
 static bool monitor_has_lost_events(const struct monitor *m)
@@ -120,8 +123,9 @@ static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster
 }
 
 /*
- * Returns true if @event should be printed, and in that case records its log_seq as printed. Log
- * events are skipped if monitor_replay_log() has printed them or will print them. A log_seq of 1 is
+ * Decides whether to print @event. If so, records its log_seq as printed and returns true.
+ *
+ * A log event is skipped if monitor_replay_log() has printed it or will print it. A log_seq of 1 is
  * never a duplicate, because numbering restarts when the kernel discards a cluster's log.
  */
 static bool monitor_accept_event(struct monitor *m, const json_t *event)

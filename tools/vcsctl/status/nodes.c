@@ -48,7 +48,10 @@ static void nodes_add_configured_node(json_t *nodes, uint32_t nodeid, uint32_t v
 	json_t *node = nodes_find_or_add(nodes, nodeid);
 	char address[INET6_ADDRSTRLEN];
 
-	/* Keep a member's votes and address from the view; a new address takes effect on rejoin. */
+	/*
+	 * For a member, keep the votes and the address that the view reports. A newly configured
+	 * address takes effect only when the member rejoins.
+	 */
 	if (json_object_get(node, "votes"))
 		return;
 	json_object_set_new(node, "votes", json_integer(votes));
@@ -244,7 +247,10 @@ static void node_set_absent_state(json_t *node, const json_t *cluster, const jso
 	else if (vcs_json_true(node, "local"))
 		state = "offline";
 	json_object_set_new(node, "node_state", json_string(state));
-	/* While this node has no view, a logged departure may be stale; show only refused joins. */
+	/*
+	 * While this node has no view, show only refused joins, because a logged departure may be
+	 * out of date.
+	 */
 	if (!entry || (!cluster_has_view(cluster) && !log_entry_has_code(entry, "refused")))
 		return;
 	json_object_set(node, "reason", json_object_get(entry, "text"));

@@ -135,9 +135,10 @@ bool stall_cause_is_fault(const char *cause)
 }
 
 /*
- * Returns true if the DLM is still releasing a lockspace: the lockspace has an ID in sysfs, but the
- * lockspace's members have been removed from configfs. vcs-dlmd has left all groups by then, so the
- * daemon cannot report this wait itself.
+ * Returns true if the DLM is still releasing a lockspace. Such a lockspace has an ID in sysfs, but
+ * its members have been removed from configfs.
+ *
+ * vcs-dlmd has left all groups by then, so the daemon cannot report this wait itself.
  */
 static bool dlm_has_memberless_lockspace(const char *cluster)
 {

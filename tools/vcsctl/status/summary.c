@@ -680,9 +680,10 @@ static bool advise_on_pingable_nodes(const struct summary *s, char *text)
 }
 
 /*
- * Returns the vcsctl command that lets the cluster form without the nodes in @silent, which do not
- * respond to ping. Returns NULL if the join of such a node was refused: that node has sent packets,
- * so it may be running behind a firewall that drops ping.
+ * Chooses the vcsctl command that lets the cluster form without the nodes in @silent, which do not
+ * respond to ping. Returns the command, or NULL if the join of such a node was refused.
+ *
+ * A refused node has sent packets, so it may be running behind a firewall that drops ping.
  */
 static const char *command_to_start_without_nodes(const struct summary *s, const json_t *silent)
 {

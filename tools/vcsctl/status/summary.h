@@ -24,12 +24,14 @@ struct summary {
 	int guest_errno;	/* errno of the request to vcs-guestd, or 0 */
 	enum fence_daemon_state fence_daemon;
 	bool dlmd_missing;	/* see dlmd_is_needed_but_stopped() */
-	int64_t waited_ms;	/* age of the current wait; -1 if unknown */
+	/* How long the current wait has lasted, or -1 if that is unknown. */
+	int64_t waited_ms;
 	bool configured;	/* this host has a configuration file for the cluster */
 	bool module_missing;	/* vcs.ko is not installed for the running kernel */
-	bool unprivileged;	/* not root, so the link states cannot be read */
+	bool unprivileged;	/* not run as root, so the link states cannot be read */
 	bool verbose;
-	unsigned int width;	/* column at which lines are wrapped; 0 for no wrapping */
+	/* The column at which lines are wrapped. If it is 0, lines are not wrapped. */
+	unsigned int width;
 	FILE *out;
 };
 
