@@ -8,7 +8,10 @@
 /* Handle a tick or a fence result. Return the nodes that must be sent a new join challenge. */
 cman_set cman_recover_tick(struct cman_sm *sm);
 cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool success);
-/* Stop treating member @index as fenced. Call for each message received from that member. */
+/*
+ * Call for each message from member @index. The message shows that the member is still running, so
+ * stop treating the member as fenced, unless it is already excluded from voting.
+ */
 void cman_recover_clear_fenced_flag(struct cman_sm *sm, u32 index);
 /* Remove @set from recover.base, the nodes that have been present throughout pre-quorum fencing. */
 void cman_recover_clear_continuously_present(struct cman_sm *sm, cman_set set);

@@ -964,7 +964,7 @@ struct vcs_recovery_id {
 	uint64_t seq;
 };
 
-/* For vcs_listener_send(): deliver the message between two recoveries. */
+/* Pass to vcs_listener_send() to have a message delivered while no recovery is in progress. */
 #define VCS_NO_RECOVERY	((struct vcs_recovery_id){ 0 })
 
 /**
