@@ -152,7 +152,7 @@ static void listener_parse_callback(const struct nlmsghdr *nlh, void *arg)
 }
 
 /* Make the error of the notify socket visible through vcs_listener_error(). */
-static int listener_copy_notify_socket_error(struct vcs_listener *listener, int ret)
+static int listener_propagate_socket_error(struct vcs_listener *listener, int ret)
 {
 	listener->calls.error = listener->notify.error;
 	return ret;
@@ -175,7 +175,7 @@ static int listener_open_sockets(struct vcs_listener *listener)
 		return ret;
 	ret = vcsi_open(&listener->notify, &vcsi_core_names);
 	listener->notify.family = listener->calls.family;
-	return listener_copy_notify_socket_error(listener, ret);
+	return listener_propagate_socket_error(listener, ret);
 }
 
 static int listener_send_register_request(struct vcs_listener *listener, const char *cluster,
@@ -204,7 +204,7 @@ static int listener_send_register_request(struct vcs_listener *listener, const c
 	if (listener->ops.cluster_changed)
 		vcsi_put(s, VCS_A_NOTIFY_CHANGES, NULL, 0);
 	ret = vcsi_call(s, listener_parse_listen_reply, listener);
-	listener_copy_notify_socket_error(listener, ret);
+	listener_propagate_socket_error(listener, ret);
 	return ret == -EBUSY ? listener_replace_errno(listener, EEXIST) : ret;
 }
 
@@ -455,7 +455,7 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 		ret = vcsi_receive(&listener->notify);
 	while (!ret);
 	if (ret != -EAGAIN)
-		return listener_copy_notify_socket_error(listener, ret);
+		return listener_propagate_socket_error(listener, ret);
 	listener->dispatching = true;
 	do {
 		/*

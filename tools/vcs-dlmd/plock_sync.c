@@ -188,24 +188,24 @@ static const struct plock_op *op_queue_find_close(const struct op_queue *queue,
 
 /* Lock accounting */
 
-static int account_compare(const void *a, const void *b)
+static int lock_account_compare(const void *a, const void *b)
 {
 	const struct account *one = a, *other = b;
 
 	return (one->id > other->id) - (one->id < other->id);
 }
 
-static struct account *account_find(void *const *root, __u64 id)
+static struct account *lock_account_find(void *const *root, __u64 id)
 {
 	const struct account key = { .id = id };
-	struct account **found = tfind(&key, root, account_compare);
+	struct account **found = tfind(&key, root, lock_account_compare);
 
 	return found ? *found : NULL;
 }
 
-static struct account *account_find_or_add(void **root, __u64 id)
+static struct account *lock_account_find_or_add(void **root, __u64 id)
 {
-	struct account *account = account_find(root, id);
+	struct account *account = lock_account_find(root, id);
 
 	if (account)
 		return account;
@@ -213,18 +213,18 @@ static struct account *account_find_or_add(void **root, __u64 id)
 	if (!account)
 		return NULL;
 	account->id = id;
-	if (tsearch(account, root, account_compare))
+	if (tsearch(account, root, lock_account_compare))
 		return account;
 	free(account);
 	return NULL;
 }
 
-static void account_adjust_lock_count(void **root, struct account *account, ssize_t delta)
+static void lock_account_adjust_count(void **root, struct account *account, ssize_t delta)
 {
 	account->nr += delta;
 	if (account->nr)
 		return;
-	tdelete(account, root, account_compare);
+	tdelete(account, root, lock_account_compare);
 	free(account);
 }
 
@@ -236,20 +236,21 @@ static bool accounts_charge_locks(struct accounts *accounts, const struct dlm_pl
 
 	if (!delta)
 		return true;
-	owner = account_find_or_add(&accounts->owners, request->owner);
+	owner = lock_account_find_or_add(&accounts->owners, request->owner);
 	if (owner && !owner->user)
-		owner->user = account_find_or_add(&accounts->users, proc_get_uid(request->pid));
+		owner->user = lock_account_find_or_add(&accounts->users,
+						       proc_get_uid(request->pid));
 	if (!owner || !owner->user)
 		return false;
-	account_adjust_lock_count(&accounts->users, owner->user, delta);
-	account_adjust_lock_count(&accounts->owners, owner, delta);
+	lock_account_adjust_count(&accounts->users, owner->user, delta);
+	lock_account_adjust_count(&accounts->owners, owner, delta);
 	return true;
 }
 
 static struct account *accounts_find_owner(const struct accounts *accounts,
 					   const struct dlm_plock_info *request)
 {
-	return account_find(&accounts->owners, request->owner);
+	return lock_account_find(&accounts->owners, request->owner);
 }
 
 static void accounts_clear(struct accounts *accounts)
