@@ -120,8 +120,10 @@ static int write_super(const struct layout *layout)
 		},
 	};
 
-	if (getrandom(super.super.uuid, sizeof(super.super.uuid), 0) < 0 || fsync(layout->fd))
-		err(1, "cannot write the superblock");
+	if (getrandom(super.super.uuid, sizeof(super.super.uuid), 0) < 0)
+		err(1, "cannot generate the filesystem UUID");
+	if (fsync(layout->fd))
+		err(1, "cannot flush the metadata to disk");
 	return write_block(layout, 0, MINIGFS_SUPER, 0, &super);
 }
 
