@@ -219,7 +219,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
  * rotation to arrive. Without the wait, the leader would decide its own messages first and need a
  * second decision. The wait is limited to the duration of the last decision.
  */
-static void node_set_batch_wait(struct node *node)
+static void node_start_batching(struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
 	u64 took = now - node->sm.consensus.started_ms;
@@ -253,7 +253,7 @@ void node_deliver_msgs(struct node *node)
 	u32 nr = node->nr_msgs;
 
 	if (nr)
-		node_set_batch_wait(node);
+		node_start_batching(node);
 	node->nr_msgs = 0;
 	if (nr && node->phase == NODE_ACTIVE && !node->closing)
 		node_check_bridge_result(node, vcs_bridge_deliver_all(node->bridge,

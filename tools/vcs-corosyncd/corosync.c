@@ -320,7 +320,7 @@ static void report_all_peers_lost(struct corosync *corosync)
 
 static void on_loopback_message(struct corosync *corosync)
 {
-	if (!loopback_record_receipt(&corosync->loopback))
+	if (!loopback_mark_received(&corosync->loopback))
 		return;
 	corosync->log("corosync is delivering messages again");
 	corosync->ring_reported = false;

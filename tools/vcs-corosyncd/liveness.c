@@ -55,7 +55,7 @@ void loopback_set_barrier(struct loopback *lb)
 	lb->barrier = lb->sent + 1;
 }
 
-bool loopback_record_receipt(struct loopback *lb)
+bool loopback_mark_received(struct loopback *lb)
 {
 	bool was_stalled = loopback_is_stalled(lb);
 

@@ -52,7 +52,7 @@ void loopback_init(struct loopback *lb, u32 limit);
 /* Mark all CPG messages as stale until the next message that this node sends has come back. */
 void loopback_set_barrier(struct loopback *lb);
 /* Count a looped-back message. Returns true if corosync was stalled and has now recovered. */
-bool loopback_record_receipt(struct loopback *lb);
+bool loopback_mark_received(struct loopback *lb);
 /* Check for a corosync stall on each heartbeat. Returns true when a stall is first detected. */
 bool loopback_tick(struct loopback *lb);
 bool loopback_is_stalled(const struct loopback *lb);

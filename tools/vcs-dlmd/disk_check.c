@@ -146,8 +146,8 @@ static struct {
 
 /* Evaluation of the answers */
 
-static void record_member_answer(struct answers *answers, size_t member, uint32_t nodeid,
-				 enum msg_type type)
+static void tally_member_answer(struct answers *answers, size_t member, uint32_t nodeid,
+				enum msg_type type)
 {
 	answers->missing &= ~BIT(member);
 	if (type > answers->best) {
@@ -187,7 +187,7 @@ static bool is_same_request(const struct check_msg *a, const struct check_msg *b
 
 /* Answering requests */
 
-static void request_set_answer_locked(struct request *request, enum msg_type answer)
+static void answer_marker_request_locked(struct request *request, enum msg_type answer)
 {
 	request->msg.type = answer;
 	request->state = REQUEST_ANSWERED;
@@ -209,7 +209,7 @@ static void *marker_write_thread(void *arg)
 			 job->msg.ls_name, error);
 	pthread_mutex_lock(&lock);
 	if (request->state == REQUEST_WRITING && is_same_request(&request->msg, &job->msg))
-		request_set_answer_locked(request, error ? MSG_CANNOT_WRITE : MSG_WRITTEN);
+		answer_marker_request_locked(request, error ? MSG_CANNOT_WRITE : MSG_WRITTEN);
 	nr_writes--;
 	writes_progress_ms = now_ms();
 	pthread_mutex_unlock(&lock);
@@ -247,10 +247,10 @@ static void serve_marker_request_locked(struct request *request)
 	if (disk && disk->device)
 		start_marker_write_locked(request, disk->device);
 	else
-		request_set_answer_locked(request, disk ? MSG_CANNOT_WRITE : MSG_NOT_MOUNTED);
+		answer_marker_request_locked(request, disk ? MSG_CANNOT_WRITE : MSG_NOT_MOUNTED);
 }
 
-static void receive_request_locked(const struct check_msg *msg)
+static void receive_marker_request_locked(const struct check_msg *msg)
 {
 	struct request *request = &requests[msg->requester];
 
@@ -274,9 +274,9 @@ void disk_check_receive(size_t member, const void *data, size_t len)
 	pthread_mutex_lock(&lock);
 	if (msg.type == MSG_REQUEST) {
 		if (msg.recovery_seq == recovery_seq && msg.requester == member)
-			receive_request_locked(&msg);
+			receive_marker_request_locked(&msg);
 	} else if (check.state == CHECK_DELIVERED && is_same_request(&msg, &check.request)) {
-		record_member_answer(&check.answers, member, nodeids[member], msg.type);
+		tally_member_answer(&check.answers, member, nodeids[member], msg.type);
 	}
 	pthread_mutex_unlock(&lock);
 }
@@ -330,7 +330,7 @@ bool disk_check_write_is_hung(void)
 	return hung;
 }
 
-uint32_t disk_check_node_without_daemon(void)
+uint32_t disk_check_get_node_without_daemon(void)
 {
 	uint32_t nodeid;
 
@@ -370,7 +370,7 @@ static void find_marker_writer_cb(const struct group_member *member, void *arg)
  * true only if the group could be read and all of them have.
  *
  * A member does not answer at all if its daemon has exited or is in a handover. The ID of such a
- * member is saved for disk_check_node_without_daemon().
+ * member is saved for disk_check_get_node_without_daemon().
  */
 static bool no_peer_can_write_marker(const char *ls_name, const struct answers *answers,
 				     uint32_t local_nodeid)
@@ -444,7 +444,7 @@ static void add_admitted_disk_locked(struct lockspace_disk *disk)
  * recovery, another node may have joined the health group, received MSG_NOT_MOUNTED, and mounted
  * another disk.
  */
-static int local_check_finish_or_retry(struct lockspace_disk *disk, int result)
+static int finish_or_retry_disk_check(struct lockspace_disk *disk, int result)
 {
 	pthread_mutex_lock(&lock);
 	if (!result && check.state != CHECK_DELIVERED)
@@ -462,12 +462,12 @@ static int local_check_finish_or_retry(struct lockspace_disk *disk, int result)
 	return result;
 }
 
-static int local_check_send_request(struct lockspace_disk *disk)
+static int request_marker_write(struct lockspace_disk *disk)
 {
 	if (now_ms() < check.request_at_ms)
 		return -EAGAIN;
 	if (!disk_marker_read(disk->device, &check.before))
-		return local_check_finish_or_retry(disk, log_disk_read_error(disk));
+		return finish_or_retry_disk_check(disk, log_disk_read_error(disk));
 	pthread_mutex_lock(&lock);
 	check.request = (struct check_msg){
 		.recovery_seq = recovery_seq,
@@ -484,25 +484,25 @@ static int local_check_send_request(struct lockspace_disk *disk)
 }
 
 /* Act on the answers to the local request. The return values are those of disk_check_poll(). */
-static int local_check_evaluate_answers(struct lockspace_disk *disk, const struct answers *answers,
-					uint32_t local_nodeid)
+static int evaluate_marker_answers(struct lockspace_disk *disk, const struct answers *answers,
+				   uint32_t local_nodeid)
 {
 	enum verdict verdict = decide_action_from_answers(answers);
 
 	if (verdict == VERDICT_WAIT)
 		return -EAGAIN;
 	if (verdict == VERDICT_COMPARE)
-		return local_check_finish_or_retry(disk,
-						   verify_marker_is_on_disk(disk, answers->nodeid));
+		return finish_or_retry_disk_check(disk,
+						  verify_marker_is_on_disk(disk, answers->nodeid));
 	if (!no_peer_can_write_marker(disk->ls_name, answers, local_nodeid)) {
 		check.request_at_ms = now_ms() + REPEAT_MS;
-		return local_check_finish_or_retry(disk, -EAGAIN);
+		return finish_or_retry_disk_check(disk, -EAGAIN);
 	}
 	if (verdict == VERDICT_UNVERIFIED)
 		log_text(LOG_WARNING,
 			 "%s: mounting without verifying that the disk is not a copy: node %u cannot write the disk marker",
 			 disk->ls_name, answers->nodeid);
-	return local_check_finish_or_retry(disk, 0);
+	return finish_or_retry_disk_check(disk, 0);
 }
 
 int disk_check_poll(struct lockspace_disk *disk)
@@ -535,8 +535,8 @@ int disk_check_poll(struct lockspace_disk *disk)
 		log_kmsg_error("%s: the mount is waiting for another node to verify the disk: %s",
 			       disk->ls_name, "run \"vcsctl status\" to see why");
 	}
-	return state == CHECK_IDLE ? local_check_send_request(disk) :
-				     local_check_evaluate_answers(disk, &answers, local_nodeid);
+	return state == CHECK_IDLE ? request_marker_write(disk) :
+				     evaluate_marker_answers(disk, &answers, local_nodeid);
 }
 
 void disk_check_add_admitted_disk(struct lockspace_disk *disk)

@@ -59,6 +59,6 @@ bool disk_check_send_pending(struct vcs_listener *listener);
 /* Return true if marker writes for other nodes' mounts have made no progress for WRITE_HUNG_MS. */
 bool disk_check_write_is_hung(void);
 /* Return the ID of a node that delays a local mount because its vcs-dlmd is not running, or 0. */
-uint32_t disk_check_node_without_daemon(void);
+uint32_t disk_check_get_node_without_daemon(void);
 
 #endif

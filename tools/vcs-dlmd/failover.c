@@ -114,7 +114,7 @@ static bool peer_test_tcp(const struct peer *peer)
 	return node.refused && !peer->choice.is_stalled;
 }
 
-static void peer_end_ping_round(struct peer *peer)
+static void peer_update_route(struct peer *peer)
 {
 	unsigned int usable = peer->replied & ~peer->unroutable, old = peer->choice.link;
 	int ret;
@@ -150,7 +150,7 @@ static void ping_round_end(void)
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 		record_ping_replies(link);
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
-		peer_end_ping_round(&peers[i]);
+		peer_update_route(&peers[i]);
 }
 
 /* Configuration */

@@ -160,7 +160,7 @@ static void set_bit_if_log_flush_lock_held(const char *table_name, void *arg)
 		*locked |= 1ull << crc32(0, (const Bytef *)table_name, strlen(table_name)) % 64;
 }
 
-uint64_t gfs2_log_flush_lock_bitmap(void)
+uint64_t gfs2_get_held_log_flush_locks(void)
 {
 	uint64_t locked = 0;
 

@@ -34,7 +34,7 @@ bool gfs2_log_flush_lock_is_held(const char *dir);
  * Call gfs2_log_flush_lock_is_held() for all GFS2 filesystems on this node. Returns the results as
  * a bitmap that is indexed by a hash of the filesystem's name.
  */
-uint64_t gfs2_log_flush_lock_bitmap(void);
+uint64_t gfs2_get_held_log_flush_locks(void);
 
 enum gfs2_withdrawal {
 	GFS2_NOT_WITHDRAWN,

@@ -504,7 +504,7 @@ static bool send_health_report(const struct health_report *own, struct vcs_recov
 	return true;
 }
 
-static uint64_t claimed_reset_tokens_mask(void)
+static uint64_t get_claimed_reset_tokens(void)
 {
 	uint64_t claims = 0;
 	size_t i;
@@ -537,7 +537,7 @@ static void advance_recovery(void)
 {
 	struct health_report own = {
 		.recovery_seq = recovery.seq,
-		.claims = claimed_reset_tokens_mask(),
+		.claims = get_claimed_reset_tokens(),
 		.stall = local_report.stall,	/* a recovery does not end a stall */
 		/* Any peer may be new, so report all resets as pending. */
 		.resets_pending = ~BIT(local),
@@ -672,7 +672,7 @@ static uint32_t find_node_without_daemon(void)
 			 evict_find_cluster_members(&absent[i], 1))
 			return absent[i].nodeid;
 	/* Also check for a peer whose vcs-dlmd exited before this node joined the health group. */
-	return disk_check_node_without_daemon();
+	return disk_check_get_node_without_daemon();
 }
 
 /* Publish the cause of a stall for "vcsctl status". */
@@ -821,7 +821,7 @@ static void run_health_check(void)
 	if ((stalled || any_link_is_broken()) && !check_links(&own))
 		return;
 	check_filesystems(&own);
-	own.claims = claimed_reset_tokens_mask();
+	own.claims = get_claimed_reset_tokens();
 	local_report = own;
 	publish_stall_cause();
 	/*

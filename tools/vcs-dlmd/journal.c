@@ -189,7 +189,7 @@ void orphans_request_peer_replay(struct orphans *orphans)
 	orphans->results_requested = true;
 }
 
-bool orphans_replay_results_pending(const struct orphans *orphans)
+bool orphans_peer_replay_is_pending(const struct orphans *orphans)
 {
 	return orphans->results_requested && orphans->nr_missing_results;
 }

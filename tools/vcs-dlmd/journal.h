@@ -125,11 +125,11 @@ bool orphans_need_peer_replay(const struct orphans *orphans);
 bool orphans_gfs2_resumed_on_any_node(const struct orphans *orphans);
 /*
  * Ask all members to replay the orphaned journals. The caller must keep the DLM stopped while
- * orphans_replay_results_pending() returns true.
+ * orphans_peer_replay_is_pending() returns true.
  */
 void orphans_request_peer_replay(struct orphans *orphans);
 /* Return true if a replay by all members was requested, and some results are still missing. */
-bool orphans_replay_results_pending(const struct orphans *orphans);
+bool orphans_peer_replay_is_pending(const struct orphans *orphans);
 /* Return true if all members have tried the replay, and the local retry interval has elapsed. */
 bool orphans_should_retry_replay(const struct orphans *orphans);
 void orphans_receive(struct orphans *orphans, const void *data, size_t len);

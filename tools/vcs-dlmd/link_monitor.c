@@ -240,7 +240,7 @@ static bool link_conn_is_missing(const struct link *link)
  * The attempts back off exponentially, because a missing connection can be normal: newer kernels
  * connect only when they have data to send.
  */
-static bool link_record_missing_conn(struct link *link)
+static bool link_count_missing_conn(struct link *link)
 {
 	if (++link->missed == 2)
 		log_text(LOG_NOTICE,
@@ -280,7 +280,7 @@ void links_update_fault_state(struct link *links, size_t nr, size_t local, bool 
 					      link_describe_probe_error(link) : reason);
 		if (reason || !link_is_stalled_or_unconnected(link, nr_conns))
 			link->missed = 0;
-		else if (link_record_missing_conn(link))
+		else if (link_count_missing_conn(link))
 			link_token_request(&link->token);
 	}
 }

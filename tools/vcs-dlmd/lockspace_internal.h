@@ -107,7 +107,7 @@ struct lockspace {
 	 * withdrawn, because GFS2 can then be unblocked although a journal is still dirty.
 	 */
 	bool has_resumed;
-	/* GFS2 may skip a journal replay in this recovery; see ls_check_control_lock_loss() */
+	/* GFS2 may skip a journal replay in this recovery; see ls_guard_against_lost_journal() */
 	bool may_forget_journal;
 	/* This recovery may make the local mount the first mounter of its filesystem. */
 	bool may_mount_first;

@@ -153,8 +153,8 @@ int ls_join_group(struct lockspace *ls)
 		ret = ls_wait_for_admission(ls);
 		if (ret)
 			return ret;
-		while (is_transient_error(ret = nodelist_check_bootstrap_record(ls->cluster,
-										ls->name)))
+		while (is_transient_error(ret = nodelist_verify_bootstrap_record(ls->cluster,
+										 ls->name)))
 			ls_wait(ls, RETRY_MS);
 		if (ret)
 			return ret;

@@ -60,8 +60,8 @@ static bool add_departed_members(struct member_list *list, const struct vcs_chan
 	return true;
 }
 
-bool member_list_record_dlm_start(struct member_list *list, const struct vcs_change *change,
-				  bool has_journals)
+bool member_list_update_on_dlm_start(struct member_list *list, const struct vcs_change *change,
+				     bool has_journals)
 {
 	if (!list->jids_known && !add_departed_members(list, change))
 		return false;

@@ -30,7 +30,7 @@ bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnatio
 /* Count the members of @list that are also in @change, except those that have left and rejoined. */
 size_t member_list_count_survivors(const struct member_list *list, const struct vcs_change *change);
 /* Record a start of the DLM with the members of @change. Fails if @list->departed is full. */
-bool member_list_record_dlm_start(struct member_list *list, const struct vcs_change *change,
-				  bool has_journals);
+bool member_list_update_on_dlm_start(struct member_list *list, const struct vcs_change *change,
+				     bool has_journals);
 
 #endif

@@ -278,24 +278,24 @@ struct plock_file {
 	struct waiters waiting;	/* blocked requests, in order of arrival */
 };
 
-static int file_compare(const void *a, const void *b)
+static int plock_file_compare(const void *a, const void *b)
 {
 	const struct plock_file *one = a, *other = b;
 
 	return one->number < other->number ? -1 : one->number > other->number;
 }
 
-static struct plock_file *file_find(const struct plock_table *table, uint64_t number)
+static struct plock_file *plock_file_find(const struct plock_table *table, uint64_t number)
 {
 	const struct plock_file key = { .number = number };
-	struct plock_file **found = tfind(&key, &table->files, file_compare);
+	struct plock_file **found = tfind(&key, &table->files, plock_file_compare);
 
 	return found ? *found : NULL;
 }
 
-static struct plock_file *file_find_or_add(struct plock_table *table, uint64_t number)
+static struct plock_file *plock_file_find_or_add(struct plock_table *table, uint64_t number)
 {
-	struct plock_file *file = file_find(table, number);
+	struct plock_file *file = plock_file_find(table, number);
 
 	if (file)
 		return file;
@@ -304,7 +304,7 @@ static struct plock_file *file_find_or_add(struct plock_table *table, uint64_t n
 		return NULL;
 	file->number = number;
 	TAILQ_INIT(&file->waiting);
-	if (!tsearch(file, &table->files, file_compare)) {
+	if (!tsearch(file, &table->files, plock_file_compare)) {
 		free(file);
 		return NULL;
 	}
@@ -312,13 +312,13 @@ static struct plock_file *file_find_or_add(struct plock_table *table, uint64_t n
 }
 
 /* Update the table's lock count after a change, and free the file if it is unused. */
-static void file_recount_and_free_if_unused(struct plock_table *table, struct plock_file *file)
+static void plock_file_recount_and_prune(struct plock_table *table, struct plock_file *file)
 {
 	table->nr_held += file->held.nr - file->counted;
 	file->counted = file->held.nr;
 	if (file->held.nr || !TAILQ_EMPTY(&file->waiting))
 		return;
-	tdelete(file, &table->files, file_compare);
+	tdelete(file, &table->files, plock_file_compare);
 	free(file);
 }
 
@@ -414,35 +414,35 @@ static void apply_getlk(struct plock_table *table, const struct plock_file *file
 
 bool plock_table_insert(struct plock_table *table, const struct dlm_plock_info *request)
 {
-	struct plock_file *file = file_find_or_add(table, request->number);
+	struct plock_file *file = plock_file_find_or_add(table, request->number);
 	bool ok = file && lock_set_add(&file->held, request);
 
 	if (file)
-		file_recount_and_free_if_unused(table, file);
+		plock_file_recount_and_prune(table, file);
 	return ok;
 }
 
 bool plock_table_release(struct plock_table *table, const struct dlm_plock_info *range)
 {
-	struct plock_file *file = file_find(table, range->number);
+	struct plock_file *file = plock_file_find(table, range->number);
 	bool ok = !file || lock_set_unlock(&file->held, range);
 
 	if (file)
-		file_recount_and_free_if_unused(table, file);
+		plock_file_recount_and_prune(table, file);
 	return ok;
 }
 
 const struct dlm_plock_info *plock_table_find_owned(const struct plock_table *table,
 						    const struct dlm_plock_info *range)
 {
-	const struct plock_file *file = file_find(table, range->number);
+	const struct plock_file *file = plock_file_find(table, range->number);
 
 	return file ? lock_set_find_owned(&file->held, range) : NULL;
 }
 
 bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *request)
 {
-	struct plock_file *file = file_find_or_add(table, request->number);
+	struct plock_file *file = plock_file_find_or_add(table, request->number);
 	bool ok = true;
 
 	if (!file)
@@ -468,7 +468,7 @@ bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *r
 		file->held.freed = false;
 		ok = grant_waiters(table, file);
 	}
-	file_recount_and_free_if_unused(table, file);
+	plock_file_recount_and_prune(table, file);
 	return ok;
 }
 
@@ -522,7 +522,7 @@ void plock_table_walk_waiters(const struct plock_table *table,
 	twalk_r(table->files, walk_file_waiters, &walk);
 }
 
-static void file_free(void *node)
+static void plock_file_free(void *node)
 {
 	struct plock_file *file = node;
 
@@ -534,7 +534,7 @@ static void file_free(void *node)
 
 void plock_table_clear(struct plock_table *table)
 {
-	tdestroy(table->files, file_free);
+	tdestroy(table->files, plock_file_free);
 	table->files = NULL;
 	table->nr_held = 0;
 }

@@ -229,8 +229,8 @@ static void lock_account_adjust_count(void **root, struct account *account, ssiz
 }
 
 /* Add @delta to the lock counts of @request's owner and UID. Returns false if out of memory. */
-static bool accounts_charge_locks(struct accounts *accounts, const struct dlm_plock_info *request,
-				  ssize_t delta)
+static bool lock_accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request,
+				 ssize_t delta)
 {
 	struct account *owner;
 
@@ -247,13 +247,13 @@ static bool accounts_charge_locks(struct accounts *accounts, const struct dlm_pl
 	return true;
 }
 
-static struct account *accounts_find_owner(const struct accounts *accounts,
-					   const struct dlm_plock_info *request)
+static struct account *lock_accounts_find_owner(const struct accounts *accounts,
+						const struct dlm_plock_info *request)
 {
 	return lock_account_find(&accounts->owners, request->owner);
 }
 
-static void accounts_clear(struct accounts *accounts)
+static void lock_accounts_clear(struct accounts *accounts)
 {
 	tdestroy(accounts->owners, free);
 	tdestroy(accounts->users, free);
@@ -267,7 +267,7 @@ static void local_plock_insert_locked(struct plock_sync *ps, const struct dlm_pl
 	size_t held = ps->own.nr_held;
 
 	exit_if_alloc_failed(plock_table_insert(&ps->own, info));
-	exit_if_alloc_failed(accounts_charge_locks(&ps->accounts, info, ps->own.nr_held - held));
+	exit_if_alloc_failed(lock_accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
 }
 
 static void local_plock_release_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
@@ -275,16 +275,17 @@ static void local_plock_release_locked(struct plock_sync *ps, const struct dlm_p
 	size_t held = ps->own.nr_held;
 
 	exit_if_alloc_failed(plock_table_release(&ps->own, info));
-	exit_if_alloc_failed(accounts_charge_locks(&ps->accounts, info, ps->own.nr_held - held));
+	exit_if_alloc_failed(lock_accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
 }
 
-static struct plock_op *add_request_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
+static struct plock_op *add_plock_request_locked(struct plock_sync *ps,
+						 const struct dlm_plock_info *info)
 {
 	struct plock_op *request = op_queue_add(&ps->ops, info);
 
 	exit_if_alloc_failed(request);
-	exit_if_alloc_failed(accounts_charge_locks(&ps->accounts, info,
-						   info->optype == DLM_PLOCK_OP_LOCK));
+	exit_if_alloc_failed(lock_accounts_charge(&ps->accounts, info,
+						  info->optype == DLM_PLOCK_OP_LOCK));
 	return request;
 }
 
@@ -302,8 +303,8 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		local_plock_insert_locked(ps, &info);
 	if (!rv && info.optype == DLM_PLOCK_OP_UNLOCK)
 		local_plock_release_locked(ps, &info);
-	exit_if_alloc_failed(accounts_charge_locks(&ps->accounts, &info,
-						   -(info.optype == DLM_PLOCK_OP_LOCK)));
+	exit_if_alloc_failed(lock_accounts_charge(&ps->accounts, &info,
+						  -(info.optype == DLM_PLOCK_OP_LOCK)));
 	if (other) {
 		info.ex = other->ex;
 		info.pid = other->pid;
@@ -368,7 +369,7 @@ static size_t count_local_plocks_locked(const struct plock_sync *ps)
 static void kill_process_over_limit_locked(const struct plock_sync *ps,
 					   const struct dlm_plock_info *info)
 {
-	const struct account *user = accounts_find_owner(&ps->accounts, info)->user;
+	const struct account *user = lock_accounts_find_owner(&ps->accounts, info)->user;
 	bool node_is_full = count_local_plocks_locked(ps) > 2 * NODE_LOCKS_MAX;
 
 	if (user->nr <= (node_is_full ? FEW_LOCKS : 2 * USER_LOCKS_MAX))
@@ -393,7 +394,7 @@ static void apply_local_unlock_locked(struct plock_sync *ps, struct dlm_plock_in
 
 static void refuse_if_over_limit_locked(struct plock_sync *ps, struct plock_op *request)
 {
-	const struct account *user = accounts_find_owner(&ps->accounts, &request->info)->user;
+	const struct account *user = lock_accounts_find_owner(&ps->accounts, &request->info)->user;
 
 	if (user->nr <= USER_LOCKS_MAX && count_local_plocks_locked(ps) <= NODE_LOCKS_MAX)
 		return;
@@ -411,7 +412,7 @@ static void submit_op_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 
 	if (info->optype == DLM_PLOCK_OP_UNLOCK)
 		apply_local_unlock_locked(ps, info);
-	request = add_request_locked(ps, info);
+	request = add_plock_request_locked(ps, info);
 	if (info->optype == DLM_PLOCK_OP_LOCK)
 		refuse_if_over_limit_locked(ps, request);
 }
@@ -427,10 +428,10 @@ static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
 	complete_op_locked(ps, wait, -EINTR, NULL);
 	info.flags = FL_NO_REPLY;
 	info.optype = PLOCK_CANCEL;
-	add_request_locked(ps, &info);
+	add_plock_request_locked(ps, &info);
 	info.optype = DLM_PLOCK_OP_UNLOCK;
 	if (!plock_table_find_owned(&ps->own, &info) && !op_queue_has_trylock(&ps->ops, &info))
-		add_request_locked(ps, &info);
+		add_plock_request_locked(ps, &info);
 }
 
 /* Counts of other owners' locks that overlap the locks of the owner that is closing the file. */
@@ -524,7 +525,7 @@ static bool consume_expected_close_locked(struct plock_sync *ps, const struct dl
  * the kernel retracts unread requests. So also check /proc/locks if the close comes from a process
  * other than the lock holder.
  */
-static bool process_close_request_locked(struct plock_sync *ps, struct dlm_plock_info *info)
+static bool handle_plock_close_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
 	const struct dlm_plock_info *held = plock_table_find_owned(&ps->own, info);
 	bool may_be_kill = kernel_reports_kill_as_close();
@@ -565,7 +566,7 @@ bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id))
 	while (!took_long && read(device, &info, sizeof(info)) == sizeof(info)) {
 		ps = find(info.fsid);
 		if (ps && (info.flags & DLM_PLOCK_FL_CLOSE)) {
-			took_long = process_close_request_locked(ps, &info);
+			took_long = handle_plock_close_locked(ps, &info);
 		} else if (ps) {
 			submit_op_locked(ps, &info);
 		} else if (!info.flags) {
@@ -619,7 +620,7 @@ static void load_plocks(struct plock_sync *ps, struct handover *h)
 	}
 	for (SAVE_OR_RESTORE(h, nr); nr && !h->failed; nr--) {
 		SAVE_OR_RESTORE(h, info);
-		add_request_locked(ps, &info);
+		add_plock_request_locked(ps, &info);
 	}
 	pthread_mutex_unlock(&plock_mutex);
 }
@@ -640,7 +641,7 @@ void plock_sync_destroy(struct plock_sync *ps)
 	pthread_mutex_lock(&plock_mutex);
 	while (ps->ops.nr)
 		complete_op_locked(ps, TAILQ_FIRST(&ps->ops.all), -ENOLCK, NULL);
-	accounts_clear(&ps->accounts);
+	lock_accounts_clear(&ps->accounts);
 	plock_table_clear(&ps->own);
 	plock_table_clear(&ps->all);
 	plock_table_clear(&ps->previous);

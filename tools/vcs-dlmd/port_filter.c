@@ -32,7 +32,7 @@ static int sys_bpf(enum bpf_cmd cmd, union bpf_attr *attr)
 	return syscall(SYS_bpf, cmd, attr, sizeof(*attr));
 }
 
-static int create_map(void)
+static int create_bpf_address_map(void)
 {
 	union bpf_attr attr = {
 		.map_type = BPF_MAP_TYPE_HASH,
@@ -51,7 +51,7 @@ static int create_map(void)
 #define STORE(at)	OP(BPF_STX | BPF_MEM | BPF_W, 10, 2, \
 			   (int)offsetof(struct address, at) - (int)sizeof(struct address), 0)
 
-static int load_program(void)
+static int load_bpf_program(void)
 {
 	const struct bpf_insn program[] = {
 		OP(BPF_ALU64 | BPF_MOV | BPF_K, 0, 0, 0, SK_PASS),
@@ -89,8 +89,8 @@ void port_filter_attach(void)
 	int net = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
 	union bpf_attr attr = { 0 };
 
-	map_fd = create_map();
-	attr.link_create.prog_fd = map_fd < 0 ? -1 : load_program();
+	map_fd = create_bpf_address_map();
+	attr.link_create.prog_fd = map_fd < 0 ? -1 : load_bpf_program();
 	attr.link_create.target_fd = net;
 	attr.link_create.attach_type = BPF_SK_LOOKUP;
 	/* The BPF link's descriptor is never closed, because that would detach the filter. */

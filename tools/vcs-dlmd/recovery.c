@@ -39,7 +39,7 @@ static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 	if (ls->state != LS_PREPARING || !orphans_need_peer_replay(&ls->orphans))
 		return false;
 	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED ||
-	    ls->will_miss_failure || orphans_replay_results_pending(&ls->orphans))
+	    ls->will_miss_failure || orphans_peer_replay_is_pending(&ls->orphans))
 		return true;
 	return ls->may_forget_journal && !orphans_gfs2_resumed_on_any_node(&ls->orphans) &&
 	       member_list_count_survivors(&ls->member_list, &ls->saved.change) > 1;
@@ -143,7 +143,7 @@ static void ls_start_dlm(struct lockspace *ls)
 	ls->has_resumed &= !change->nr_failed;
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
-	fits = member_list_record_dlm_start(list, change, has_journals);
+	fits = member_list_update_on_dlm_start(list, change, has_journals);
 	ls->state = LS_RECOVERING;
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
@@ -291,7 +291,7 @@ static void copy_member_array(struct vcs_group_member *to, const struct vcs_grou
  * Do the same while GFS2 is checking the journals at the request of a withdrawing node. The control
  * lock does not list such a replay either, so nothing else would make the other nodes wait for it.
  */
-static void ls_check_control_lock_loss(struct lockspace *ls, const struct vcs_change *change)
+static void ls_guard_against_lost_journal(struct lockspace *ls, const struct vcs_change *change)
 {
 	size_t nr_kept = member_list_count_survivors(&ls->member_list, change);
 
@@ -334,7 +334,7 @@ static void ls_on_group_start(struct vcs_listener *listener, const struct vcs_ch
 	for (size_t i = 0; i < change->nr_failed; i++)
 		if (member_list_jid_is_lost(&ls->member_list, change->failed[i].incarnation))
 			ls->orphans.need = REPLAY_REQUIRED;
-	ls_check_control_lock_loss(ls, change);
+	ls_guard_against_lost_journal(ls, change);
 	ls->may_mount_first = ls_may_become_first_mounter(ls, change);
 	plock_sync_start_recovery(&ls->plocks, change);
 	journal_start_recovery(&ls->journal, change->id.seq);
@@ -506,7 +506,7 @@ static void ls_sample_replay_progress(struct lockspace *ls, const struct disk_ac
 	if ((sample.freezing || ls->monitor.freeze_seen) && !ls_gfs2_is_unblocked(ls)) {
 		sample.replaying = replay_is_in_progress(&ls->replay_worker);
 		sample.replay_waits = replay_waits_for_lock(ls->replay_worker);
-		sample.locked_logs = sample.replay_waits ? gfs2_log_flush_lock_bitmap() : 0;
+		sample.locked_logs = sample.replay_waits ? gfs2_get_held_log_flush_locks() : 0;
 	}
 	stall_add_sample(&ls->monitor, &sample);
 }

@@ -11,7 +11,7 @@
 #include "fenced.h"
 
 /* Logs the errors in @section now, so that they can be fixed before a node has to be fenced. */
-static void log_section_problems(const struct fenced *f, const struct section *section, char *last)
+static void log_config_errors(const struct fenced *f, const struct section *section, char *last)
 {
 	struct target *target = config_build_target(f->config, section->cluster, section->nodeid);
 	char reason[CONFIG_ERROR_MAX];
@@ -41,8 +41,8 @@ void fenced_log_config_warnings(const struct fenced *f)
 	if (f->config->cycle_ignored)
 		log_text(LOG_WARNING, "%s: " CONFIG_MSG_CYCLE, f->path);
 	for (i = 0; i < f->config->nr_nodes; i++)
-		log_section_problems(f, &f->config->nodes[i], last);
-	log_section_problems(f, &f->config->defaults, last);
+		log_config_errors(f, &f->config->nodes[i], last);
+	log_config_errors(f, &f->config->defaults, last);
 }
 
 bool fenced_load_config(struct fenced *f)

@@ -146,7 +146,7 @@ static void log_device_message(int priority, const char *text)
 		 monitor.device->plug, text);
 }
 
-static void power_status_recheck_done(void *arg, const struct agent_result *result)
+static void on_second_power_status(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
@@ -178,7 +178,7 @@ static void on_packet_from_member(struct watch *watch)
 	distrust_add(monitor.member.cluster, monitor.member.nodeid, monitor.device,
 		     monitor.member.incarnation);
 	stop_packet_capture();
-	start_agent_on_device("status", power_status_recheck_done);
+	start_agent_on_device("status", on_second_power_status);
 }
 
 static void on_packet_capture_timeout(struct watch *watch)
@@ -232,7 +232,7 @@ static bool device_needs_status_query(const struct member *member, const struct 
 	return !device->storage && !distrust_lookup(member->cluster, member->nodeid, device);
 }
 
-static void first_power_status_query_done(void *arg, const struct agent_result *result)
+static void on_first_power_status(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
@@ -249,7 +249,7 @@ static void check_next_device(void)
 	monitor.device = monitor.device ? monitor.device + 1 : monitor.target->devices;
 	for (; monitor.device < end; monitor.device++) {
 		if (device_needs_status_query(&monitor.member, monitor.device)) {
-			start_agent_on_device("status", first_power_status_query_done);
+			start_agent_on_device("status", on_first_power_status);
 			return;
 		}
 	}

@@ -128,7 +128,7 @@ static void join_group(struct announcement *announcement)
 	dispatch_listener_events(&announcement->watch);
 }
 
-static void start_or_extend_announcement(struct loop *loop, const char *cluster, const char *name)
+static void announce_distrust(struct loop *loop, const char *cluster, const char *name)
 {
 	struct announcement *announcement;
 
@@ -182,7 +182,7 @@ static void publish_distrust_record(struct fenced *f, const char *cluster, uint3
 		return;
 	snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s%s", nodeid,
 		 device_address_digest(device), incarnation, cleared ? CLEARED_SUFFIX : "");
-	start_or_extend_announcement(f->loop, cluster, name);
+	announce_distrust(f->loop, cluster, name);
 }
 
 void distrust_publish_for_node(struct fenced *f, const char *cluster, uint32_t nodeid)

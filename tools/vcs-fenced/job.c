@@ -334,7 +334,7 @@ static void job_handle_device_result(struct job *job, enum vcs_fence_result resu
 	}
 }
 
-static void power_off_check_done(void *arg, const struct agent_result *run_result)
+static void on_power_status_after_fence(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
 	enum vcs_fence_result result = fence_result_from_status(run_result);
@@ -361,7 +361,7 @@ static void fence_action_done(void *arg, const struct agent_result *run_result)
 		if (job->cancelled)
 			job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 		else
-			job_run_agent(job, "status", power_off_check_done);
+			job_run_agent(job, "status", on_power_status_after_fence);
 		return;
 	}
 	job_record_result(job, result, target_fence_action(job->target, job->cur), run_result);
@@ -413,7 +413,7 @@ static void job_wait_for_rest_of_fence_delay(struct job *job)
 
 static void job_query_power_during_delay(struct watch *timer);
 
-static void power_query_during_delay_done(void *arg, const struct agent_result *run_result)
+static void on_power_status_during_delay(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
 	enum vcs_fence_result result = fence_result_from_status(run_result);
@@ -440,7 +440,7 @@ static void job_query_power_during_delay(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
-	job_run_agent_with_timeout(job, "status", job->req.delay_ms, power_query_during_delay_done);
+	job_run_agent_with_timeout(job, "status", job->req.delay_ms, on_power_status_during_delay);
 }
 
 /*

@@ -542,7 +542,7 @@ static void *scan_grow_array(struct scan *scan, void *array, size_t nr, size_t s
 	return larger;
 }
 
-static void scan_add_cluster(const struct vcs_message *message, void *arg)
+static void collect_cluster_cb(const struct vcs_message *message, void *arg)
 {
 	const char *name = vcs_message_string(message, VCS_A_CLUSTER);
 	struct scan *scan = arg;
@@ -555,7 +555,7 @@ static void scan_add_cluster(const struct vcs_message *message, void *arg)
 	snprintf(scan->clusters[scan->nr_clusters++], VCS_NAME_MAX + 1, "%s", name);
 }
 
-static void scan_add_request(const struct vcs_message *message, void *arg)
+static void collect_fence_request_cb(const struct vcs_message *message, void *arg)
 {
 	struct scan *scan = arg;
 	struct request request = {
@@ -573,7 +573,7 @@ static void scan_add_request(const struct vcs_message *message, void *arg)
 	scan->requests[scan->nr_requests++] = request;
 }
 
-static void scan_cluster_requests(struct fenced *f, struct scan *scan, const char *cluster)
+static void scan_fence_requests(struct fenced *f, struct scan *scan, const char *cluster)
 {
 	size_t i;
 	int ret;
@@ -581,7 +581,7 @@ static void scan_cluster_requests(struct fenced *f, struct scan *scan, const cha
 	scan->nr_requests = 0;
 	vcs_client_begin(f->client, VCS_CMD_GET_FENCE);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	ret = vcs_client_dump(f->client, scan_add_request, scan);
+	ret = vcs_client_dump(f->client, collect_fence_request_cb, scan);
 	if (ret && ret != -ENOENT) {
 		log_text(LOG_ERR, "%s: cannot list the fence requests: %s", cluster,
 			 vcs_client_error(f->client)->text);
@@ -600,13 +600,13 @@ void netlink_scan_requests(struct fenced *f)
 	if (!f->client)
 		return;
 	vcs_client_begin(f->client, VCS_CMD_GET_CLUSTER);
-	if (vcs_client_dump(f->client, scan_add_cluster, &scan)) {
+	if (vcs_client_dump(f->client, collect_cluster_cb, &scan)) {
 		log_text(LOG_ERR, "cannot list the clusters: %s",
 			 vcs_client_error(f->client)->text);
 		schedule_rescan(f);
 	}
 	for (i = 0; i < scan.nr_clusters; i++)
-		scan_cluster_requests(f, &scan, scan.clusters[i]);
+		scan_fence_requests(f, &scan, scan.clusters[i]);
 	if (scan.no_memory) {
 		log_text(LOG_ERR, "out of memory while listing fence requests");
 		schedule_rescan(f);

@@ -33,7 +33,7 @@ static xmlXPathObject *xpath_evaluate(xmlNode *node, const char *xpath)
 	return result;
 }
 
-xmlNode *xml_node(void *node, const char *xpath, int index)
+xmlNode *xml_find_node(void *node, const char *xpath, int index)
 {
 	xmlXPathObject *result = xpath_evaluate(node, xpath);
 	xmlNode *match = result ? xmlXPathNodeSetItem(result->nodesetval, index) : NULL;
@@ -42,7 +42,7 @@ xmlNode *xml_node(void *node, const char *xpath, int index)
 	return match;
 }
 
-char *xml_string(void *node, const char *xpath)
+char *xml_query(void *node, const char *xpath)
 {
 	xmlXPathObject *result = xpath_evaluate(node, xpath);
 	xmlChar *value = result ? xmlXPathCastToString(result) : NULL;
@@ -56,7 +56,7 @@ char *xml_string(void *node, const char *xpath)
 char *xml_parse_and_query(const char *text, const char *xpath)
 {
 	xmlDoc *doc = xml_parse(text);
-	char *value = xml_string(doc, xpath);
+	char *value = xml_query(doc, xpath);
 
 	xmlFreeDoc(doc);
 	return value;
@@ -84,7 +84,7 @@ char *xml_parse_and_query(const char *text, const char *xpath)
 static const char *find_disk_gfs2_mount_point(const struct shared_mounts *shared, xmlNode *source,
 					      char *error)
 {
-	char *path = xml_string(source, SOURCE_PATH), *name = xml_string(source, SOURCE_NAME);
+	char *path = xml_query(source, SOURCE_PATH), *name = xml_query(source, SOURCE_NAME);
 	const char *root = path ? shared_mount_point_of(shared, path) : NULL;
 
 	if (!path)
@@ -107,7 +107,7 @@ static bool check_disk_sources(const struct shared_mounts *shared, xmlDoc *doc, 
 	int i;
 
 	*root = NULL;
-	for (i = 0; (source = xml_node(doc, SOURCES, i)); i++) {
+	for (i = 0; (source = xml_find_node(doc, SOURCES, i)); i++) {
 		const char *own_root = find_disk_gfs2_mount_point(shared, source, error);
 
 		*root = *root ?: own_root;
@@ -119,8 +119,8 @@ static bool check_disk_sources(const struct shared_mounts *shared, xmlDoc *doc, 
 /* Rejects a guest if it uses the host's TPM, or if all its writable disks are shareable. */
 static bool check_devices_can_fail_over(xmlDoc *doc, char *error)
 {
-	char *tpm = xml_string(doc, HOST_TPM);
-	bool unlocked = xml_node(doc, UNLOCKED, 0), safe = !tpm && !unlocked;
+	char *tpm = xml_query(doc, HOST_TPM);
+	bool unlocked = xml_find_node(doc, UNLOCKED, 0), safe = !tpm && !unlocked;
 
 	if (tpm)
 		set_error(error,
@@ -147,7 +147,7 @@ bool disks_check_can_fail_over(const struct shared_mounts *shared, const char *x
 bool disks_use_direct_io(const char *xml)
 {
 	xmlDoc *doc = xml_parse(xml);
-	bool direct = !doc || xml_node(doc, DIRECT_DISK, 0);
+	bool direct = !doc || xml_find_node(doc, DIRECT_DISK, 0);
 
 	xmlFreeDoc(doc);
 	return direct;
@@ -159,8 +159,8 @@ bool disks_use_failed_fs(const struct shared_mounts *shared, const char *xml)
 	bool lost = false;
 	xmlNode *source;
 
-	for (int i = 0; !lost && (source = xml_node(doc, WRITABLE_DISKS "//source", i)); i++) {
-		char *path = xml_string(source, "@file");
+	for (int i = 0; !lost && (source = xml_find_node(doc, WRITABLE_DISKS "//source", i)); i++) {
+		char *path = xml_query(source, "@file");
 
 		lost = path && path_is_on_failed_fs(shared, path);
 		free(path);
@@ -171,7 +171,7 @@ bool disks_use_failed_fs(const struct shared_mounts *shared, const char *xml)
 
 static bool xpath_values_match(xmlNode *a, xmlNode *b, const char *xpath)
 {
-	char *first = xml_string(a, xpath), *second = xml_string(b, xpath);
+	char *first = xml_query(a, xpath), *second = xml_query(b, xpath);
 	bool match = !strcmp(first ?: "", second ?: "");
 
 	free(first);
@@ -183,8 +183,8 @@ static xmlNode *find_disk_by_image(xmlDoc *doc, xmlNode *source)
 {
 	xmlNode *disk;
 
-	for (int i = 0; (disk = xml_node(doc, WRITABLE_DISKS, i)); i++)
-		if (xpath_values_match(xml_node(disk, "source", 0), source, IMAGE_NAME))
+	for (int i = 0; (disk = xml_find_node(doc, WRITABLE_DISKS, i)); i++)
+		if (xpath_values_match(xml_find_node(disk, "source", 0), source, IMAGE_NAME))
 			break;
 	return disk;
 }
@@ -193,7 +193,7 @@ static xmlNode *find_disk_by_target_dev(xmlDoc *doc, xmlNode *live_disk)
 {
 	xmlNode *disk;
 
-	for (int i = 0; (disk = xml_node(doc, "/domain/devices/disk", i)); i++)
+	for (int i = 0; (disk = xml_find_node(doc, "/domain/devices/disk", i)); i++)
 		if (xpath_values_match(disk, live_disk, "target/@dev"))
 			break;
 	return disk;
@@ -208,7 +208,7 @@ static xmlNode *find_matching_disk(xmlDoc *doc, xmlNode *live_disk)
 {
 	xmlNode *source, *disk = NULL;
 
-	for (int i = 0; !disk && (source = xml_node(live_disk, CHAIN, i)); i++)
+	for (int i = 0; !disk && (source = xml_find_node(live_disk, CHAIN, i)); i++)
 		disk = find_disk_by_image(doc, source) ?: find_disk_by_target_dev(doc, live_disk);
 	return disk ?: find_disk_by_target_dev(doc, live_disk);
 }
@@ -221,8 +221,8 @@ static bool backing_chain_differs(xmlNode *disk, xmlNode *live_disk)
 {
 	xmlNode *source;
 
-	for (int i = 0; (source = xml_node(disk, CHAIN, i)); i++)
-		if (!xpath_values_match(source, xml_node(live_disk, CHAIN, i), IMAGE_NAME))
+	for (int i = 0; (source = xml_find_node(disk, CHAIN, i)); i++)
+		if (!xpath_values_match(source, xml_find_node(live_disk, CHAIN, i), IMAGE_NAME))
 			return true;
 	return false;
 }
@@ -233,7 +233,7 @@ bool disks_use_different_images(const char *xml, const char *live)
 	bool differ = !doc || !live_doc;
 	xmlNode *live_disk;
 
-	for (int i = 0; !differ && (live_disk = xml_node(live_doc, WRITABLE_DISKS, i)); i++)
+	for (int i = 0; !differ && (live_disk = xml_find_node(live_doc, WRITABLE_DISKS, i)); i++)
 		differ = backing_chain_differs(find_matching_disk(doc, live_disk), live_disk);
 	xmlFreeDoc(doc);
 	xmlFreeDoc(live_doc);
@@ -244,7 +244,7 @@ static void remove_xml_nodes(xmlNode *parent, const char *xpath)
 {
 	xmlNode *node;
 
-	while ((node = xml_node(parent, xpath, 0))) {
+	while ((node = xml_find_node(parent, xpath, 0))) {
 		xmlUnlinkNode(node);
 		xmlFreeNode(node);
 	}
@@ -256,7 +256,7 @@ static bool replace_xml_nodes(xmlNode *to, xmlNode *from, const char *xpath)
 	xmlNode *node;
 
 	remove_xml_nodes(to, xpath);
-	for (int i = 0; (node = xml_node(from, xpath, i)); i++)
+	for (int i = 0; (node = xml_find_node(from, xpath, i)); i++)
 		if (!xmlAddChild(to, xmlDocCopyNode(node, to->doc, 1)))
 			return false;
 	return true;
@@ -264,16 +264,16 @@ static bool replace_xml_nodes(xmlNode *to, xmlNode *from, const char *xpath)
 
 static bool replace_disk_image(xmlNode *disk, xmlNode *live_disk)
 {
-	xmlNode *driver = xml_node(disk, "driver", 0);
+	xmlNode *driver = xml_find_node(disk, "driver", 0);
 
 	return replace_xml_nodes(disk, live_disk, "@type | source | backingStore") &&
-	       (driver ? replace_xml_nodes(driver, xml_node(live_disk, "driver", 0), "@type") :
+	       (driver ? replace_xml_nodes(driver, xml_find_node(live_disk, "driver", 0), "@type") :
 			 replace_xml_nodes(disk, live_disk, "driver"));
 }
 
 static xmlNode *add_disk(xmlDoc *doc, xmlNode *live_disk)
 {
-	xmlNode *disk = xmlAddChild(xml_node(doc, "/domain/devices", 0),
+	xmlNode *disk = xmlAddChild(xml_find_node(doc, "/domain/devices", 0),
 				    xmlDocCopyNode(live_disk, doc, 1));
 
 	/* Drop the address, alias and boot order, which may conflict with another device. */
@@ -283,7 +283,7 @@ static xmlNode *add_disk(xmlDoc *doc, xmlNode *live_disk)
 
 static bool mark_disk_if_open(xmlNode *disk, xmlNode *live_disk)
 {
-	return disk && (!xml_node(live_disk, "/domain/@id", 0) ||
+	return disk && (!xml_find_node(live_disk, "/domain/@id", 0) ||
 			xmlSetProp(disk, BAD_CAST OPEN_MARK, BAD_CAST "yes"));
 }
 
@@ -306,7 +306,7 @@ char *disks_merge_from_live_xml(const char *xml, const char *live, bool for_fail
 	xmlNode *live_disk;
 	char *text;
 
-	for (int i = 0; merged && (live_disk = xml_node(live_doc, WRITABLE_DISKS, i)); i++)
+	for (int i = 0; merged && (live_disk = xml_find_node(live_doc, WRITABLE_DISKS, i)); i++)
 		merged = merge_disk(doc, live_disk, for_failover);
 	text = merged ? xml_serialize(doc) : NULL;
 	xmlFreeDoc(doc);
@@ -333,8 +333,8 @@ uint32_t disks_fingerprint(const char *xml)
 	uint32_t hash = FNV32_BASIS;
 	xmlNode *disk;
 
-	for (int i = 0; (disk = xml_node(doc, WRITABLE_DISKS, i)); i++) {
-		char *text = xml_string(disk, IDENTITY);
+	for (int i = 0; (disk = xml_find_node(doc, WRITABLE_DISKS, i)); i++) {
+		char *text = xml_query(disk, IDENTITY);
 
 		if (text)
 			hash = fnv1a_32(hash, text, strlen(text));

@@ -14,10 +14,10 @@ xmlDocPtr xml_parse(const char *text);
 char *xml_serialize(xmlDoc *doc);
 
 /* Returns the @index-th match of @xpath under @node (an xmlNode or xmlDoc), or NULL. */
-xmlNode *xml_node(void *node, const char *xpath, int index);
+xmlNode *xml_find_node(void *node, const char *xpath, int index);
 /* Returns the string value of @xpath, which the caller frees, or NULL for an empty value. */
-char *xml_string(void *node, const char *xpath);
-/* Like xml_string(), for XML that has not been parsed yet. */
+char *xml_query(void *node, const char *xpath);
+/* Like xml_query(), for XML that has not been parsed yet. */
 char *xml_parse_and_query(const char *text, const char *xpath);
 
 /*

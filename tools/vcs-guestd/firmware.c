@@ -22,25 +22,25 @@ static const char *const suffixes[FIRMWARE_KINDS] = {
 /* Falls back to the default path, because libvirt 9.0 shows no NVRAM path for a stopped guest. */
 static char *nvram_path(xmlDoc *doc)
 {
-	return xml_string(doc, "/domain/os/nvram/source/@file") ?:
-	       xml_string(doc, "/domain/os/nvram[not(source)]") ?:
-	       xml_string(xml_node(doc, "/domain[os/@firmware = 'efi']", 0),
-			  "concat('" NVRAM_DIRECTORY "/', name, '_VARS.fd')");
+	return xml_query(doc, "/domain/os/nvram/source/@file") ?:
+	       xml_query(doc, "/domain/os/nvram[not(source)]") ?:
+	       xml_query(xml_find_node(doc, "/domain[os/@firmware = 'efi']", 0),
+			 "concat('" NVRAM_DIRECTORY "/', name, '_VARS.fd')");
 }
 
 static char *tpm_path(xmlDoc *doc)
 {
-	xmlNode *backend = xml_node(doc, "/domain/devices/tpm/backend[@type = 'emulator']", 0);
-	bool is_old = xml_node(backend, "self::*[@version = '1.2']", 0);
+	xmlNode *backend = xml_find_node(doc, "/domain/devices/tpm/backend[@type = 'emulator']", 0);
+	bool is_old = xml_find_node(backend, "self::*[@version = '1.2']", 0);
 
-	if (xml_node(backend, "source[@type = 'file']", 0))
-		return xml_string(backend, "source/@path");
-	if (xml_node(backend, "source", 0))
-		return xml_string(backend, is_old ? "concat(source/@path, '/tpm-00.permall')" :
-						    "concat(source/@path, '/tpm2-00.permall')");
-	return xml_string(backend, is_old ?
-			  "concat('" SWTPM_DIRECTORY "/', /domain/uuid, '/tpm1.2/tpm-00.permall')" :
-			  "concat('" SWTPM_DIRECTORY "/', /domain/uuid, '/tpm2/tpm2-00.permall')");
+	if (xml_find_node(backend, "source[@type = 'file']", 0))
+		return xml_query(backend, "source/@path");
+	if (xml_find_node(backend, "source", 0))
+		return xml_query(backend, is_old ? "concat(source/@path, '/tpm-00.permall')" :
+						   "concat(source/@path, '/tpm2-00.permall')");
+	return xml_query(backend, is_old ?
+			 "concat('" SWTPM_DIRECTORY "/', /domain/uuid, '/tpm1.2/tpm-00.permall')" :
+			 "concat('" SWTPM_DIRECTORY "/', /domain/uuid, '/tpm2/tpm2-00.permall')");
 }
 
 bool firmware_find_local_file(const struct shared_mounts *shared, const char *xml,
@@ -68,7 +68,7 @@ bool firmware_check_not_on_gfs2(const struct shared_mounts *shared, const char *
 }
 
 /* Syncs a local firmware file and its directory, because QEMU and swtpm never sync them. */
-static void sync_local_file(const char *local)
+static void sync_local_firmware(const char *local)
 {
 	char directory[PATH_MAX];
 
@@ -87,7 +87,7 @@ static bool save_firmware_file(const char *local, const char *copy, const struct
 	if (!data)
 		return errno == ENOENT || set_error(error, "cannot read %s: %m", local);
 	if (status.st_size && !store_file_equals(copy, data, status.st_size)) {
-		sync_local_file(local);
+		sync_local_firmware(local);
 		saved = store_replace_file(copy, data, status.st_size, guest, error);
 	}
 	free(data);
@@ -125,7 +125,7 @@ static void make_parent_dirs(const char *path)
  * Writes a local firmware file in place, because a paused QEMU may have the file open. The file
  * gets the same owner as its directory.
  */
-static bool write_local_file(const char *local, const char *data, size_t len)
+static bool write_local_firmware(const char *local, const char *data, size_t len)
 {
 	char copy[PATH_MAX];
 	const char *directory = dirname(strcpy(copy, local));
@@ -161,7 +161,7 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 	data = store_read_file(copy, &status);
 	if (!data)
 		return errno == ENOENT || set_error(error, "cannot read %s: %m", copy);
-	restored = write_local_file(local, data, status.st_size) ||
+	restored = write_local_firmware(local, data, status.st_size) ||
 		   set_error(error, "cannot write %s: %m", local);
 	free(data);
 	return restored;

@@ -437,7 +437,7 @@ static bool guest_is_known_inactive(const struct guest *guest)
 	       guest->state <= GUEST_STOPPED && guest->state != GUEST_INCOMING;
 }
 
-enum direct_io_need guest_direct_io_need(const struct guest *guest)
+enum direct_io_need guest_get_direct_io_need(const struct guest *guest)
 {
 	if (!guest->direct_io)
 		return DIRECT_IO_UNUSED;
@@ -572,7 +572,7 @@ void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list
 	}
 }
 
-void recovery_mark_sync_msg_sent(struct recovery *rec, const struct guest_msg *msg)
+void recovery_advance_sync(struct recovery *rec, const struct guest_msg *msg)
 {
 	rec->slot++;
 	rec->sending = msg->kind != GMSG_SYNC_END;

@@ -187,7 +187,7 @@ enum direct_io_need {
 	DIRECT_IO_IN_USE,	/* a guest with direct I/O may be running */
 };
 
-enum direct_io_need guest_direct_io_need(const struct guest *guest);
+enum direct_io_need guest_get_direct_io_need(const struct guest *guest);
 /* These return true if GMSG_START or GMSG_CLAIM, respectively, would be accepted from @nodeid. */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
 bool node_may_run_or_receive_guest(const struct guest *guest, uint32_t nodeid);
@@ -231,10 +231,10 @@ struct recovery {
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
 		    const struct vcs_change *change);
-/* Builds the next GMSG_SYNC_* message. After the send, call recovery_mark_sync_msg_sent(). */
+/* Builds the next GMSG_SYNC_* message. After the send, call recovery_advance_sync(). */
 void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list,
 			     struct guest_msg *msg);
-void recovery_mark_sync_msg_sent(struct recovery *rec, const struct guest_msg *msg);
+void recovery_advance_sync(struct recovery *rec, const struct guest_msg *msg);
 /* Handles a GMSG_SYNC_* message. Returns true once the whole guest list has been received. */
 bool recovery_receive_sync_msg(struct recovery *rec, struct guest_list *list,
 			       const struct guest_msg *msg);

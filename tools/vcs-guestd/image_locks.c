@@ -35,7 +35,7 @@ static struct pause_locks {
 static int lock_image_of_paused_guest(xmlNode *disk)
 {
 	struct flock lock = { .l_type = F_RDLCK, .l_start = PAUSE_BYTE, .l_len = 1 };
-	char *path = xml_string(disk, "source/@file");
+	char *path = xml_query(disk, "source/@file");
 	int fd = path ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
 
 	free(path);
@@ -55,7 +55,7 @@ void lock_paused_guest_images(uint32_t slot, const char *live)
 	xmlDoc *doc = xml_parse(live);
 	xmlNode *disk;
 
-	for (int i = 0; (disk = xml_node(doc, WRITABLE_DISKS, i)); i++) {
+	for (int i = 0; (disk = xml_find_node(doc, WRITABLE_DISKS, i)); i++) {
 		int *fds = reallocarray(locks.fds, locks.nr + 1, sizeof(*fds));
 
 		if (!fds)

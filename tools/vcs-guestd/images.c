@@ -86,7 +86,7 @@ static bool qcow2_get_backing_path(char *path)
 
 static bool backing_chain_set_image(struct chain *chain, xmlNode *element)
 {
-	char *path = xml_string(element, "source/@file");
+	char *path = xml_query(element, "source/@file");
 
 	chain->element = element;
 	snprintf(chain->path, sizeof(chain->path), "%s", path ?: "");
@@ -97,13 +97,14 @@ static bool backing_chain_set_image(struct chain *chain, xmlNode *element)
 /* Advances to the next backing file. As in libvirt, <backingStore> overrides the qcow2 header. */
 static bool backing_chain_next(struct chain *chain)
 {
-	xmlNode *backing = xml_node(chain->element, "backingStore", 0);
+	xmlNode *backing = xml_find_node(chain->element, "backingStore", 0);
 
 	if (++chain->depth > CHAIN_MAX)
 		return false;
 	if (backing)
 		return backing_chain_set_image(chain, backing);
-	if (chain->element && !xml_node(chain->element, "(driver | format)[@type = 'qcow2']", 0))
+	if (chain->element &&
+	    !xml_find_node(chain->element, "(driver | format)[@type = 'qcow2']", 0))
 		return false;
 	chain->element = NULL;
 	return qcow2_get_backing_path(chain->path);
@@ -129,7 +130,7 @@ bool images_check_on_gfs2(const struct shared_mounts *shared, const char *xml, c
 	bool all_shared = true;
 	xmlNode *disk;
 
-	for (int i = 0; all_shared && (disk = xml_node(doc, "/domain/devices/disk", i)); i++)
+	for (int i = 0; all_shared && (disk = xml_find_node(doc, "/domain/devices/disk", i)); i++)
 		all_shared = backing_chain_check_on_gfs2(shared, disk, error);
 	xmlFreeDoc(doc);
 	return all_shared;
@@ -153,8 +154,8 @@ static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 	struct chain chain;
 	xmlNode *disk;
 
-	for (int i = 0; (disk = xml_node(user, "/domain/devices/disk", i)); i++) {
-		if (xml_node(disk, "shareable", 0) && xml_node(written, "shareable", 0))
+	for (int i = 0; (disk = xml_find_node(user, "/domain/devices/disk", i)); i++) {
+		if (xml_find_node(disk, "shareable", 0) && xml_find_node(written, "shareable", 0))
 			continue;
 		chain.depth = 0;
 		for (bool more = backing_chain_set_image(&chain, disk); more;
@@ -171,7 +172,7 @@ static bool check_writable_disks_unshared(xmlDoc *writer, xmlDoc *user, const ch
 	struct chain top;
 	xmlNode *disk;
 
-	for (int i = 0; (disk = xml_node(writer, WRITABLE_DISKS, i)); i++)
+	for (int i = 0; (disk = xml_find_node(writer, WRITABLE_DISKS, i)); i++)
 		if (backing_chain_set_image(&top, disk) && domain_uses_image(user, disk, top.path))
 			return set_error(error,
 					 "guest %s also uses the writable disk %s: copy the image, or mark it <shareable/> in both guests",
@@ -188,7 +189,7 @@ static bool check_no_image_conflict(xmlDoc *doc, const char *text, size_t len, c
 	if (!xml)
 		return set_error(error, "out of memory");
 	listed = xml_parse(xml);
-	name = xml_string(listed, "/domain/name");
+	name = xml_query(listed, "/domain/name");
 	exclusive = check_writable_disks_unshared(doc, listed, name, error) &&
 		    check_writable_disks_unshared(listed, doc, name, error);
 	free(name);
@@ -370,7 +371,7 @@ bool images_check_before_boot(const struct shared_mounts *shared, const char *na
 		return false;
 	doc = xml_parse(xml);
 	others = store_read_other_guests(shared, name);
-	for (int i = 0; all_current && (disk = xml_node(doc, WRITABLE_DISKS, i)); i++)
+	for (int i = 0; all_current && (disk = xml_find_node(doc, WRITABLE_DISKS, i)); i++)
 		all_current = disk_check_not_stale(shared, disk, others ?: "", error);
 	free(others);
 	xmlFreeDoc(doc);
@@ -416,7 +417,7 @@ bool images_were_replaced(const struct shared_mounts *shared, const char *name, 
 	bool replaced = false;
 	xmlNode *disk;
 
-	for (int i = 0; (disk = xml_node(doc, OPEN_DISKS, i)); i++)
+	for (int i = 0; (disk = xml_find_node(doc, OPEN_DISKS, i)); i++)
 		replaced |= image_was_replaced(shared, name, disk, host);
 	xmlFreeDoc(doc);
 	return replaced;
@@ -445,7 +446,7 @@ void images_update_mtimes(const char *live, const struct timespec *time, bool ch
 	xmlDoc *doc = xml_parse(live);
 	xmlNode *disk;
 
-	for (int i = 0; (disk = xml_node(doc, WRITABLE_DISKS, i)); i++)
+	for (int i = 0; (disk = xml_find_node(doc, WRITABLE_DISKS, i)); i++)
 		update_image_mtime(disk, time, changed);
 	xmlFreeDoc(doc);
 }

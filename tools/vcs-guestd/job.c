@@ -177,7 +177,7 @@ struct definitions {
 	struct timespec time;	/* coarse wall-clock time just before @live was read */
 };
 
-static bool read_definitions(struct worker *w, struct definitions *xml)
+static bool read_domain_definitions(struct worker *w, struct definitions *xml)
 {
 	char *id;
 
@@ -291,7 +291,7 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
  * Writes the guest's XML definition to its guest file. For a guest that is already managed, the
  * file is written even if the safety checks fail, so that a failover uses the current disk list.
  */
-static void save_definitions(struct worker *w, const struct definitions *xml)
+static void save_domain_definitions(struct worker *w, const struct definitions *xml)
 {
 	char *next = disks_merge_from_live_xml(xml->persistent, xml->live, true);
 	bool is_listed = w->job->kind != JOB_ADD, is_safe;
@@ -320,9 +320,9 @@ static bool job_save_definition(struct worker *w)
 {
 	struct definitions xml = { 0 };
 
-	if (read_definitions(w, &xml)) {
+	if (read_domain_definitions(w, &xml)) {
 		w->guest->memory_mib = domain_memory_mib(w->domain);
-		save_definitions(w, &xml);
+		save_domain_definitions(w, &xml);
 	}
 	free(xml.persistent);
 	free(xml.live);
@@ -627,7 +627,7 @@ static bool job_check_migration(struct worker *w)
 	return !*w->error;
 }
 
-static bool scan_has_guest(const struct host_scan *scan, const char *name)
+static bool host_scan_has_guest(const struct host_scan *scan, const char *name)
 {
 	size_t i;
 
@@ -672,7 +672,7 @@ static bool measure_memory_capacity(struct worker *w)
 		return set_virt_error(w->error);
 	mib = (info.memory - info.memory / HOST_RESERVE_DIVISOR) / 1024;
 	while (nr--) {
-		if (!scan_has_guest(scan, virDomainGetName(domains[nr]))) {
+		if (!host_scan_has_guest(scan, virDomainGetName(domains[nr]))) {
 			mib -= domain_memory_mib(domains[nr]);
 			scan->has_unknown_qemu = true;
 			/* After a scan error, do not access GFS2, which may hang. */

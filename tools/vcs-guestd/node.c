@@ -334,7 +334,7 @@ static unsigned int count_available_hosts(const struct guest_list *list)
 	return nr;
 }
 
-static void apply_scan_result(struct node *node, const struct job *job)
+static void apply_host_scan(struct node *node, const struct job *job)
 {
 	uint32_t i;
 
@@ -348,7 +348,7 @@ static void apply_scan_result(struct node *node, const struct job *job)
 	strcpy(node->scan_error, job->error);
 }
 
-static void scan_start_if_needed(struct node *node)
+static void start_host_scan_if_due(struct node *node)
 {
 	static const struct job job = { .kind = JOB_SCAN };
 
@@ -498,7 +498,7 @@ void node_apply_job_result(struct node *node, const struct job *job)
 
 	node->nr_jobs--;
 	if (job->kind == JOB_SCAN) {
-		apply_scan_result(node, job);
+		apply_host_scan(node, job);
 		return;
 	}
 	if (job->kind == JOB_MIGRATE) {
@@ -607,7 +607,7 @@ static void send_guest_list_sync(struct node *node)
 		recovery_build_next_msg(&node->recovery, &node->list, &msg);
 		if (!send_msg(node, node->recovery.number, &msg))
 			return;
-		recovery_mark_sync_msg_sent(&node->recovery, &msg);
+		recovery_advance_sync(&node->recovery, &msg);
 	}
 }
 
@@ -621,7 +621,7 @@ int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time)
 	send_guest_list_sync(node);
 	process_all_requests(node);
 	if (node->has_list)
-		scan_start_if_needed(node);
+		start_host_scan_if_due(node);
 	/* Publish this host's capacity first, because messages about guests trigger scheduling. */
 	if (node->has_scanned && publish_host_status(node)) {
 		broadcast_discovered_guests(node);
@@ -643,8 +643,8 @@ enum direct_io_need node_get_direct_io_need(const struct node *node)
 		if (req->id && req->msg.guest.direct_io)
 			need = DIRECT_IO_WANTED;
 	for_each_guest(guest, &node->list)
-		if (guest_direct_io_need(guest) > need)
-			need = guest_direct_io_need(guest);
+		if (guest_get_direct_io_need(guest) > need)
+			need = guest_get_direct_io_need(guest);
 	return need;
 }
 

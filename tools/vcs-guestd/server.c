@@ -35,7 +35,7 @@ static const char *const shown_state_names[] = {
 	[SHOWN_REMOVING] = "removing",
 };
 
-static enum shown_state guest_display_state(const struct guest *guest)
+static enum shown_state guest_get_shown_state(const struct guest *guest)
 {
 	if (guest->removed)
 		return SHOWN_REMOVING;
@@ -76,7 +76,7 @@ static bool any_host_available(const struct guest_list *list)
 static void format_guest_message(const struct guest_list *list, const struct guest *guest,
 				 char *text)
 {
-	bool waiting = guest_display_state(guest) == SHOWN_WAITING;
+	bool waiting = guest_get_shown_state(guest) == SHOWN_WAITING;
 
 	*text = '\0';
 	if (guest->unchecked)
@@ -87,7 +87,7 @@ static void format_guest_message(const struct guest_list *list, const struct gue
 		set_error(text, GUESTD_NODE " also has a QEMU process for the guest", guest->peer);
 	else if (*guest->error)
 		set_error(text, "%s", guest->error);
-	else if (guest_display_state(guest) == SHOWN_PAUSED)
+	else if (guest_get_shown_state(guest) == SHOWN_PAUSED)
 		set_error(text, RESUMES_WHEN);
 	else if (waiting && !any_host_available(list))
 		set_error(text, "waiting for an available host");
@@ -135,9 +135,9 @@ static json_t *guest_json(const struct guest_list *list, const struct guest *gue
 			  const char *direct_io_error)
 {
 	enum direct_io_need denied =
-		*direct_io_error ? guest_direct_io_need(guest) : DIRECT_IO_UNUSED;
+		*direct_io_error ? guest_get_direct_io_need(guest) : DIRECT_IO_UNUSED;
 	enum shown_state state =
-		denied == DIRECT_IO_WANTED ? SHOWN_WAITING : guest_display_state(guest);
+		denied == DIRECT_IO_WANTED ? SHOWN_WAITING : guest_get_shown_state(guest);
 	char reason[TEXT_SIZE], message[TEXT_SIZE];
 
 	format_move_reason(guest, reason);
@@ -214,7 +214,7 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 		return;
 	}
 	if (guest->unchecked || (!before->unchecked && guest->host == before->host &&
-				 guest_display_state(guest) == guest_display_state(before) &&
+				 guest_get_shown_state(guest) == guest_get_shown_state(before) &&
 				 !strcmp(guest->error, before->error)))
 		return;
 	format_move_reason(guest, reason);
@@ -222,7 +222,7 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 	snprintf(text, sizeof(text), "(%s)%s%s", reason, *message ? ": " : "", message);
 	if (guest->host)
 		log_text(LOG_NOTICE, "%s: %s on node %u %s", guest->name,
-			 shown_state_names[guest_display_state(guest)], guest->host, text);
+			 shown_state_names[guest_get_shown_state(guest)], guest->host, text);
 	else
 		log_text(LOG_WARNING, "%s: not assigned to a host %s", guest->name, text);
 }
@@ -371,8 +371,8 @@ static uint32_t predict_drain_target(const struct node *node, const struct guest
 	return moved->reserved ? moved->host : 0;
 }
 
-static void start_migration_check_job(struct node *node, struct job_context ctx,
-				      const struct guest *guest)
+static void queue_migration_check(struct node *node, struct job_context ctx,
+				  const struct guest *guest)
 {
 	ctx.job = (struct job){
 		.kind = JOB_CHECK_MIGRATION,
@@ -428,7 +428,7 @@ static void dispatch_client_request(struct node *node, struct job_context ctx,
 			       vcs_json_true(request, "direct_io"));
 	} else if (!strcmp(command, "check-migration")) {
 		if (guest)
-			start_migration_check_job(node, ctx, guest);
+			queue_migration_check(node, ctx, guest);
 		else
 			server_reply(node, client, REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "allow-shutdown")) {

@@ -102,7 +102,7 @@ bool store_file_equals(const char *path, const char *data, size_t len)
 	return same;
 }
 
-static bool parse_header(const char *text, struct guest *guest)
+static bool parse_guest_file_header(const char *text, struct guest *guest)
 {
 	char wanted[8] = "";
 	int end = 0;
@@ -114,10 +114,10 @@ static bool parse_header(const char *text, struct guest *guest)
 	return end && (guest->want_running || !strcmp(wanted, "stopped"));
 }
 
-static bool read_header(const char *path, struct guest *guest, char *error)
+static bool read_guest_file_header(const char *path, struct guest *guest, char *error)
 {
 	char *text = read_trusted_file(path);
-	bool valid = text && parse_header(text, guest);
+	bool valid = text && parse_guest_file_header(text, guest);
 
 	if (!text && errno != ENOENT)
 		set_error(error,
@@ -141,7 +141,8 @@ static bool scan_add_guest_file(struct host_scan *scan, const char *directory, c
 		return true;
 	memcpy(guest.name, file, len);
 	snprintf(path, sizeof(path), "%s/%s", directory, file);
-	if (!guest_name_is_valid(guest.name) || !read_header(path, &guest, scan->load_error))
+	if (!guest_name_is_valid(guest.name) ||
+	    !read_guest_file_header(path, &guest, scan->load_error))
 		return true;
 	files = reallocarray(scan->files, scan->nr_files + 1, sizeof(*files));
 	if (!files)
@@ -197,7 +198,7 @@ char *store_read_guest_file(const struct shared_mounts *shared, const char *name
 	text = read_trusted_file(path);
 	if (!text)
 		set_error(error, "cannot read %s: %m", path);
-	else if (!parse_header(text, header))
+	else if (!parse_guest_file_header(text, header))
 		header->host = 0;
 	else if (strchr(text, '\n'))
 		memmove(text, strchr(text, '\n') + 1, strlen(strchr(text, '\n')));
@@ -292,7 +293,7 @@ bool store_get_directory(const struct shared_mounts *shared, const char *root, c
 }
 
 /* Formats the header line of a guest file: exactly HEADER_SIZE bytes, not NUL-terminated. */
-static void format_header(const struct guest *guest, char *header)
+static void format_guest_file_header(const struct guest *guest, char *header)
 {
 	int len = snprintf(header, HEADER_SIZE, HEADER("%.39s", "%s"), guest->uuid,
 			   guest->want_running ? "running" : "stopped", guest->host, guest->prefer,
@@ -309,7 +310,7 @@ static char *format_guest_file(const char *directory, const struct guest *guest,
 	char header[HEADER_SIZE], *text;
 
 	snprintf(path, PATH_MAX, "%s/%s" SUFFIX, directory, guest->name);
-	format_header(guest, header);
+	format_guest_file_header(guest, header);
 	return asprintf(&text, "%.*s%s", HEADER_SIZE, header, xml) < 0 ? NULL : text;
 }
 
@@ -347,7 +348,7 @@ void store_update_header(const struct shared_mounts *shared, const struct guest 
 	fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	if (fd < 0)
 		return;
-	format_header(guest, header);
+	format_guest_file_header(guest, header);
 	/* The header lies within one sector, so the write is atomic. */
 	if (read(fd, old, HEADER_SIZE) == HEADER_SIZE &&
 	    memchr(old, '\n', HEADER_SIZE) == &old[HEADER_SIZE - 1] &&

@@ -93,7 +93,7 @@ static bool disk_is_unfenced(const struct vcs_reserve_disk *disk)
  * added even then, because the daemon may be unfencing the disk based on a path list that predates
  * this path.
  */
-static int path_add_and_get_state(const struct path *path, uint32_t flags)
+static int add_path_to_matching_disks(const struct path *path, uint32_t flags)
 {
 	struct vcs_reserve_disk disk;
 	int state;
@@ -110,7 +110,7 @@ static int path_add_and_get_state(const struct path *path, uint32_t flags)
 
 static bool add_path_and_check_if_unusable(const struct path *path)
 {
-	return path_add_and_get_state(path, 0) != VCS_RESERVE_PATH_USABLE;
+	return add_path_to_matching_disks(path, 0) != VCS_RESERVE_PATH_USABLE;
 }
 
 /*
@@ -239,10 +239,10 @@ static void wait_for_key_on_new_path(const char *number)
 	snprintf(link, sizeof(link), "/sys/dev/block/%s", number);
 	if (!realpath(link, directory) || !path_init_from_sysfs(&path, basename(directory)))
 		return;
-	state = path_add_and_get_state(&path, VCS_RESERVE_PATH_PROBE);
+	state = add_path_to_matching_disks(&path, VCS_RESERVE_PATH_PROBE);
 	while ((state == VCS_RESERVE_PATH_PENDING || state < 0) && now_ms() < deadline) {
 		reserve_device_wait(device, -1, UDEV_RETRY_MS);
-		state = path_add_and_get_state(&path, 0);
+		state = add_path_to_matching_disks(&path, 0);
 	}
 	if (state != VCS_RESERVE_PATH_USABLE)
 		multipath_mark_path_excluded(&path);

@@ -188,7 +188,7 @@ static u32 run_heartbeats_until_stall(struct loopback *loopback, u32 nr, u32 del
 	for (n = 0; n < nr; n++) {
 		loopback->sent++;
 		if (n >= delay)
-			assert_false(loopback_record_receipt(loopback));
+			assert_false(loopback_mark_received(loopback));
 		if (loopback_tick(loopback))
 			return n;
 	}
@@ -211,14 +211,14 @@ static void missing_loopback_messages_are_detected_as_stall(void **state)
 	assert_false(loopback_tick(&loopback));
 	loopback.sent += 3;
 	for (n = 0; n < 5; n++) {
-		assert_false(loopback_record_receipt(&loopback));
+		assert_false(loopback_mark_received(&loopback));
 		assert_false(loopback_is_past_barrier(&loopback));
 	}
 	assert_true(loopback_is_stalled(&loopback));
-	assert_true(loopback_record_receipt(&loopback));
+	assert_true(loopback_mark_received(&loopback));
 	assert_true(loopback_is_past_barrier(&loopback));
 	assert_false(loopback_is_stalled(&loopback));
-	assert_false(loopback_record_receipt(&loopback));
+	assert_false(loopback_mark_received(&loopback));
 	/* A stall is also detected if corosync refuses every message that the daemon sends. */
 	loopback_init(&loopback, 10);
 	for (n = 1; n <= 10; n++)
@@ -235,10 +235,10 @@ static void barrier_is_passed_after_all_earlier_messages_loop_back(void **state)
 	loopback_set_barrier(&loopback);
 	loopback.sent++;
 	for (n = 0; n < 300; n++) {
-		loopback_record_receipt(&loopback);
+		loopback_mark_received(&loopback);
 		assert_false(loopback_is_past_barrier(&loopback));
 	}
-	loopback_record_receipt(&loopback);
+	loopback_mark_received(&loopback);
 	assert_true(loopback_is_past_barrier(&loopback));
 }
 

@@ -296,7 +296,7 @@ static void test_recovery_during_marker_read_restarts_the_check(void **state)
 {
 	send_own_request();
 	start_recovery();
-	assert_int_equal(local_check_finish_or_retry(&disk, 0), -EAGAIN);
+	assert_int_equal(finish_or_retry_disk_check(&disk, 0), -EAGAIN);
 	assert_false(disk.admitted);
 }
 
@@ -310,7 +310,7 @@ static void test_check_waits_for_member_whose_dlmd_does_not_answer(void **state)
 		receive_answer(2, MSG_NOT_MOUNTED);
 		assert_int_equal(disk_check_poll(&disk), -EAGAIN);
 		assert_false(disk.admitted);
-		assert_int_equal(disk_check_node_without_daemon(), 2);
+		assert_int_equal(disk_check_get_node_without_daemon(), 2);
 	}
 }
 
@@ -335,7 +335,7 @@ static void test_check_waits_for_writer_despite_spectator_reply(void **state)
 	receive_answer(1, MSG_NOT_MOUNTED);
 	receive_answer(2, MSG_CANNOT_WRITE);
 	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
-	assert_int_equal(disk_check_node_without_daemon(), 2);
+	assert_int_equal(disk_check_get_node_without_daemon(), 2);
 	check.request_at_ms = 0;
 	send_own_request();
 	receive_answer(2, MSG_CANNOT_WRITE);

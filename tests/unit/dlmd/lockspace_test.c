@@ -181,7 +181,7 @@ bool __wrap_device_uses_only_cluster_disks(const char *name, dev_t device, char 
 	return disks_listed;
 }
 
-int __wrap_nodelist_check_bootstrap_record(const char *name, const char *ls)
+int __wrap_nodelist_verify_bootstrap_record(const char *name, const char *ls)
 {
 	return 0;
 }
@@ -831,10 +831,10 @@ static void test_recovery_waits_for_a_replay_that_a_withdrawal_has_started(void 
 	const struct vcs_change change = { .members = old, .nr_members = 1 };
 	struct lockspace ls = { .member_list = { .members = { old[0], old[1] }, .nr_members = 2 } };
 
-	ls_check_control_lock_loss(&ls, &change);
+	ls_guard_against_lost_journal(&ls, &change);
 	assert_false(ls.may_forget_journal);
 	in_remote_withdraw = true;
-	ls_check_control_lock_loss(&ls, &change);
+	ls_guard_against_lost_journal(&ls, &change);
 	in_remote_withdraw = false;
 	assert_true(ls.may_forget_journal && ls.orphans.need == REPLAY_PREFERRED);
 }
