@@ -214,8 +214,8 @@ static void write_cluster_log_entry(struct cman_engine *engine)
 	char text[VCS_TEXT_MAX + 1];
 	u32 times;
 
-	times = cman_count_log_repeat(&engine->repeats, action,
-				      cman_now_ms());
+	times = cman_count_log_occurrence(&engine->repeats, action,
+					  cman_now_ms());
 	if (!is_power_of_2(times))
 		return;
 	spin_lock_bh(&engine->lock);

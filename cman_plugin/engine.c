@@ -234,7 +234,7 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		.type = CMAN_EV_TICK,
 		.tick = {
 			.late_ms = late_ms,
-			.progress_age_ms = cman_stall_detector_poll_age_ms(),
+			.progress_age_ms = cman_stall_detector_poll(),
 		},
 	};
 
@@ -361,7 +361,7 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
 	bool is_duplicate;
 
 	if (packet->data[0] == CMAN_CTL_MISMATCH)
-		return cman_mismatch_recv_report(engine, packet);
+		return cman_recv_mismatch_msg(engine, packet);
 	spin_lock(&engine->lock);
 	drop = receive_packet_locked(engine, packet);
 	is_duplicate = (drop == CMAN_DROP_SENDER &&
@@ -371,7 +371,7 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
 	spin_unlock(&engine->lock);
 	cman_tx_flush(engine);
 	if (is_duplicate)
-		cman_mismatch_report(engine, CMAN_MISMATCH_DUPLICATE, packet);
+		cman_report_mismatch(engine, CMAN_MISMATCH_DUPLICATE, packet);
 	return drop;
 }
 
@@ -500,7 +500,7 @@ void cman_engine_receive(struct cman_transport *transport,
 			receive_from_unknown_node(engine, &packet);
 		mismatch = classify_config_mismatch(engine, &packet, drop);
 		if (mismatch)
-			cman_mismatch_report(engine, mismatch, &packet);
+			cman_report_mismatch(engine, mismatch, &packet);
 		if (!drop || (drop == CMAN_DROP_AUTH &&
 			      packet.index == CMAN_NO_INDEX))
 			drop = CMAN_DROP_SENDER;

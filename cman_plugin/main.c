@@ -379,8 +379,8 @@ static int join_get_key(struct vcs_cluster *cluster, const struct cman_join_opts
 			 "the key contains only zeros; generate one with vcsctl cluster create");
 }
 
-static int join_report_start_error(struct vcs_cluster *cluster,
-				   const struct cman_join_opts *opts, int err)
+static int join_fail_with_engine_error(struct vcs_cluster *cluster,
+				       const struct cman_join_opts *opts, int err)
 {
 	switch (err) {
 	case -EADDRINUSE:
@@ -436,7 +436,7 @@ static int join_start_engine(struct vcs_cluster *cluster,
 		cman_engine_stop(engine);
 		vcs_set_provider_data(cluster, NULL);
 		cman_engine_free(engine);
-		return join_report_start_error(cluster, opts, err);
+		return join_fail_with_engine_error(cluster, opts, err);
 	}
 	return 0;
 }

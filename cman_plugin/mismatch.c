@@ -122,7 +122,7 @@ static void mismatch_format(const struct cman_mismatch_entry *entry, u32 nodeid,
  *
  * Returns true if the sender should be notified of the mismatch now.
  */
-static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type, bool remote,
+static bool record_mismatch(struct cman_engine *engine, enum cman_mismatch type, bool remote,
 			    const struct cman_packet *packet, u32 nodeid, u32 limit)
 {
 	struct cman_mismatch_entry seen = {
@@ -203,7 +203,7 @@ bool cman_mismatch_format_recent(struct cman_engine *engine, u32 nodeid, char *t
  * Log a mismatch that was detected in @packet, and notify the sender if necessary. For the types
  * VERSION, NAME, KEY and REMOVED, @packet is unauthenticated.
  */
-void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
+void cman_report_mismatch(struct cman_engine *engine, enum cman_mismatch type,
 			  const struct cman_packet *packet)
 {
 	struct cman_ctl ctl = {
@@ -221,7 +221,7 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 	 */
 	if (type == CMAN_MISMATCH_REMOVED && peer != packet->outer.nodeid)
 		type = CMAN_MISMATCH_KEY;
-	if (!mismatch_record(engine, type, false, packet,
+	if (!record_mismatch(engine, type, false, packet,
 			     packet->authentic ? packet->outer.nodeid : peer, limit) ||
 	    (packet->outer.flags & CMAN_OUTER_MISMATCH))
 		return;
@@ -236,8 +236,8 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 }
 
 /* Handle an authenticated mismatch report from another node. Returns the drop reason. */
-enum cman_drop cman_mismatch_recv_report(struct cman_engine *engine,
-					 const struct cman_packet *packet)
+enum cman_drop cman_recv_mismatch_msg(struct cman_engine *engine,
+				      const struct cman_packet *packet)
 {
 	struct cman_ctl ctl;
 	enum cman_drop drop = cman_control_msg_decode(&ctl, packet->data, packet->len);
@@ -248,7 +248,7 @@ enum cman_drop cman_mismatch_recv_report(struct cman_engine *engine,
 		return CMAN_DROP_STALE;
 	if (ctl.mismatch >= CMAN_MISMATCH_COUNT || !mismatch_texts[ctl.mismatch].remote)
 		return CMAN_DROP_RANGE;
-	mismatch_record(engine, ctl.mismatch, true, packet, packet->outer.nodeid,
+	record_mismatch(engine, ctl.mismatch, true, packet, packet->outer.nodeid,
 			CMAN_MISMATCHES_MAX);
 	return CMAN_DROP_NONE;
 }

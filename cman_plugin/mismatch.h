@@ -48,13 +48,13 @@ struct cman_mismatch_log {
 };
 
 /*
- * Call cman_mismatch_report() and cman_mismatch_recv_report() with BHs disabled and without
+ * Call cman_report_mismatch() and cman_recv_mismatch_msg() with BHs disabled and without
  * engine->lock.
  */
-void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
+void cman_report_mismatch(struct cman_engine *engine, enum cman_mismatch type,
 			  const struct cman_packet *packet);
-enum cman_drop cman_mismatch_recv_report(struct cman_engine *engine,
-					 const struct cman_packet *packet);
+enum cman_drop cman_recv_mismatch_msg(struct cman_engine *engine,
+				      const struct cman_packet *packet);
 /*
  * Describe a recent mismatch between this node and @nodeid (any node if @nodeid is 0). Returns
  * false if there is no such mismatch. The text is for display only, because forged packets can

@@ -249,7 +249,7 @@ static void stall_detector_workfn(struct work_struct *work)
 
 static DECLARE_WORK(progress_work, stall_detector_workfn);
 
-u32 cman_stall_detector_poll_age_ms(void)
+u32 cman_stall_detector_poll(void)
 {
 	s64 age = ktime_get_ns() - atomic64_read(&progress_ns);
 

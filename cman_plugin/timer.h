@@ -44,7 +44,7 @@ void cman_stall_detector_touch(void);
 void cman_stall_detector_stop(void);
 
 /* Requeue the stall detector's work item, and return the time since that work item last ran. */
-u32 cman_stall_detector_poll_age_ms(void);
+u32 cman_stall_detector_poll(void);
 
 /* Workqueue for unordered background work that must make progress when memory is low. */
 extern struct workqueue_struct *cman_wq;

@@ -108,7 +108,7 @@ void reserve_update_disks(struct vcs_unfence *unfence)
  * Unlink the context and remove its disks. The caller must drop the list's reference.
  * @unregister: also remove this node's key from the disks
  */
-static void ctx_unlink_locked(struct reserve_ctx *ctx, bool unregister)
+static void reserve_ctx_unlink_locked(struct reserve_ctx *ctx, bool unregister)
 {
 	struct reserve_disk *disk;
 
@@ -178,7 +178,7 @@ void reserve_unfence(struct vcs_unfence *unfence)
 	list_for_each_entry_safe(previous, next, &reserve_contexts, node) {
 		if (strcmp(previous->cluster, ctx->cluster))
 			continue;
-		ctx_unlink_locked(previous, false);
+		reserve_ctx_unlink_locked(previous, false);
 		reserve_ctx_put(previous);
 	}
 	list_add_tail(&ctx->node, &reserve_contexts);
@@ -199,7 +199,7 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	/* A node that was never unfenced has not joined any group, so it needs no lease. */
 	keep_lease = how == VCS_UNFENCE_END_FAILED && ctx->unfenced;
 	if (!keep_lease)
-		ctx_unlink_locked(ctx, how == VCS_UNFENCE_END_LEFT);
+		reserve_ctx_unlink_locked(ctx, how == VCS_UNFENCE_END_LEFT);
 	mutex_unlock(&reserve_lock);
 	if (keep_lease) {
 		vcs_log(unfence->cluster, VCS_LOG_LEAVE, 0, 0,

@@ -27,7 +27,7 @@
  */
 #define POLL_MAX_MS		100
 
-static struct reserve_ctx *ctx_find_locked(const struct vcs_cluster *cluster)
+static struct reserve_ctx *reserve_ctx_find_locked(const struct vcs_cluster *cluster)
 {
 	struct reserve_ctx *ctx;
 
@@ -81,7 +81,7 @@ int reserve_try_preempt_relock(struct reserve_worker *worker)
 		 */
 		if (!err && fence_matches_request_id(fence, request) &&
 		    nr_preempts == fence->preempt.disks[disk].nr_preempts &&
-		    reserve_preempt_record_key(&fence->preempt, disk, key)) {
+		    reserve_preempt_store_key(&fence->preempt, disk, key)) {
 			bool was_aborted = fence->preempt.disks[disk].aborted;
 
 			err = reserve_command_relock(path, preempt, ctx->key, key);
@@ -245,7 +245,7 @@ int reserve_fence_begin(struct vcs_fence_request *request)
 	struct reserve_ctx *ctx;
 
 	mutex_lock(&reserve_lock);
-	ctx = ctx_find_locked(request->cluster);
+	ctx = reserve_ctx_find_locked(request->cluster);
 	if (ctx && ctx->unfenced)
 		fence = fence_find_or_alloc_locked(ctx, request);
 	if (fence) {
@@ -280,7 +280,7 @@ bool reserve_fence_is_ready(struct vcs_cluster *cluster)
 	bool ready;
 
 	mutex_lock(&reserve_lock);
-	ctx = ctx_find_locked(cluster);
+	ctx = reserve_ctx_find_locked(cluster);
 	ready = ctx && ctx->unfenced &&
 		!reserve_find_unresponsive_disk_locked(ctx, READ_KEYS_TIMEOUT_MS);
 	mutex_unlock(&reserve_lock);

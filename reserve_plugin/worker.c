@@ -23,7 +23,7 @@
 
 #define RETRY_MS	100
 
-static void ctx_free(struct kref *ref)
+static void reserve_ctx_free(struct kref *ref)
 {
 	kvfree(container_of(ref, struct reserve_ctx, ref));
 	module_put(THIS_MODULE);
@@ -31,7 +31,7 @@ static void ctx_free(struct kref *ref)
 
 void reserve_ctx_put(struct reserve_ctx *ctx)
 {
-	kref_put(&ctx->ref, ctx_free);
+	kref_put(&ctx->ref, reserve_ctx_free);
 }
 
 /*

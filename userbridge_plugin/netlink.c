@@ -91,14 +91,14 @@ static int ub_require_attr(struct genl_info *info, enum vcs_ub_attr attr)
 			   "a required attribute is missing");
 }
 
-static int ub_extack_state_error(struct genl_info *info, int err, const struct ub_error *error)
+static int ub_set_state_error_extack(struct genl_info *info, int err, const struct ub_error *error)
 {
 	return error->text ? ub_nl_error(info, error->attr, err,
 					 error->text) : err;
 }
 
 /* Set the extended ack for an error from the core. If @err is -ESTALE, the ack points at @attr. */
-static int ub_extack_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
+static int ub_set_core_error_extack(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
 	case -ESTALE:
@@ -359,7 +359,7 @@ static int bridge_set_owner_locked(struct ub_bridge *bridge, struct sk_buff *skb
 				 ub_attr_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
 				 &error);
 	if (err)
-		return ub_extack_state_error(info, err, &error);
+		return ub_set_state_error_extack(info, err, &error);
 	sock_hold(sk);
 	bridge->sk = sk;
 	bridge->portid = info->snd_portid;
@@ -639,14 +639,14 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 				     ub_attr_u64(info, VCS_UB_A_GENERATION), &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_extack_state_error(info, err, &error);
+		return ub_set_state_error_extack(info, err, &error);
 	/* Update the quorum state before resuming, so that the core does not use stale state. */
 	err = vcs_set_quorate(bridge->cluster, ub_attr_uuid(info),
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
 	if (err)
-		return ub_extack_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_set_core_error_extack(info, VCS_UB_A_GENERATION, err);
 	/*
 	 * Mark the bridge as resumed before notifying the core. If the daemon is lost between the
 	 * two steps, the cluster is then suspended again. With the opposite order, the loss would
@@ -703,7 +703,7 @@ static int ub_cmd_set_quorate(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
-	return err ? ub_extack_core_error(info, VCS_UB_A_GENERATION, err) : 0;
+	return err ? ub_set_core_error_extack(info, VCS_UB_A_GENERATION, err) : 0;
 }
 
 static int ub_cmd_join_failed(struct ub_bridge *bridge, struct genl_info *info)
@@ -777,7 +777,7 @@ static int check_deliver_cmd(struct ub_bridge *bridge, struct genl_info *info,
 		err = ub_check_msg_matches_submit(state, *seq, nla_data(data), nla_len(data),
 						  &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_extack_state_error(info, err, &error) : 0;
+	return err ? ub_set_state_error_extack(info, err, &error) : 0;
 }
 
 static int ub_cmd_deliver_msg(struct ub_bridge *bridge, struct genl_info *info)
@@ -798,7 +798,7 @@ static int ub_cmd_deliver_msg(struct ub_bridge *bridge, struct genl_info *info)
 			      nla_len(data));
 	/* Count a malformed message (-EPROTO) as delivered: every node ignores that message. */
 	if (err && err != -EPROTO)
-		return ub_extack_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_set_core_error_extack(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
 	ub_record_delivery(&bridge->state, seq);
 	mutex_unlock(&bridge->lock);
@@ -817,10 +817,10 @@ static int ub_cmd_ack_request(struct ub_bridge *bridge, struct genl_info *info)
 	if (!err && cmd == VCS_UB_CMD_LEAVE)
 		complete_all(&bridge->leave_done);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_extack_state_error(info, err, &error) : 0;
+	return err ? ub_set_state_error_extack(info, err, &error) : 0;
 }
 
-static int ub_extack_fence_error(struct genl_info *info, int err)
+static int ub_set_fence_error_extack(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EINVAL:
@@ -833,7 +833,7 @@ static int ub_extack_fence_error(struct genl_info *info, int err)
 		return ub_nl_error(info, VCS_UB_A_FENCE_COOKIE, err,
 				   "FENCE_COOKIE: too many fences in progress; retry later");
 	default:
-		return ub_extack_core_error(info, VCS_UB_A_CLUSTER, err);
+		return ub_set_core_error_extack(info, VCS_UB_A_CLUSTER, err);
 	}
 }
 
@@ -855,7 +855,7 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 					    &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_extack_state_error(info, err, &error);
+		return ub_set_state_error_extack(info, err, &error);
 	err = vcs_provider_fence(bridge->cluster, nodeid, incarnation, cookie,
 				 delay ? nla_get_u32(delay) : 0);
 	if (!err)
@@ -863,7 +863,7 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_lock(&bridge->lock);
 	ub_free_fence_result_request(&bridge->state, cookie);
 	mutex_unlock(&bridge->lock);
-	return ub_extack_fence_error(info, err);
+	return ub_set_fence_error_extack(info, err);
 }
 
 static int ub_cmd_check_node_may_join(struct ub_bridge *bridge, struct genl_info *info)
@@ -873,7 +873,7 @@ static int ub_cmd_check_node_may_join(struct ub_bridge *bridge, struct genl_info
 	err = vcs_may_join(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID),
 			   nla_get_flag(info->attrs[VCS_UB_A_PREV_FENCED]));
 	if (err != -EAGAIN)
-		return err ? ub_extack_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
+		return err ? ub_set_core_error_extack(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
 			   "NODEID: the node may still need to be fenced; delay its join and retry");
 }
@@ -907,7 +907,7 @@ static int check_sender_is_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 	if (!err && !before_resume)
 		err = ub_check_not_leaving_or_suspended(&bridge->state, &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_extack_state_error(info, err, &error) : 0;
+	return err ? ub_set_state_error_extack(info, err, &error) : 0;
 }
 
 /*

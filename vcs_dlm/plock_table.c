@@ -32,7 +32,7 @@ static bool ranges_overlap_or_adjoin(const struct plock *a, const struct plock *
 	return a->start <= b->end + 1 && b->start <= a->end + 1;
 }
 
-static void entry_add(struct list_head *list, const struct plock *lock)
+static void plock_entry_add(struct list_head *list, const struct plock *lock)
 {
 	struct plock_entry *entry = kmalloc(sizeof(*entry), GFP_NOIO | __GFP_NOFAIL);
 
@@ -40,7 +40,7 @@ static void entry_add(struct list_head *list, const struct plock *lock)
 	list_add_tail(&entry->node, list);
 }
 
-static void entry_free(struct plock_entry *entry)
+static void plock_entry_free(struct plock_entry *entry)
 {
 	list_del(&entry->node);
 	kfree(entry);
@@ -48,14 +48,14 @@ static void entry_free(struct plock_entry *entry)
 
 void plock_table_insert(struct plock_table *table, const struct plock *lock)
 {
-	entry_add(&lock_to_hash_bucket(table, lock)->locks, lock);
+	plock_entry_add(&lock_to_hash_bucket(table, lock)->locks, lock);
 	table->nr_local += lock->nodeid == table->local_nodeid;
 }
 
 static void remove_lock(struct plock_table *table, struct plock_entry *entry)
 {
 	table->nr_local -= entry->lock.nodeid == table->local_nodeid;
-	entry_free(entry);
+	plock_entry_free(entry);
 }
 
 const struct plock *plock_table_find_conflict(struct plock_table *table,
@@ -175,7 +175,7 @@ static void grant_waiters(struct plock_table *table, const struct plock *file)
 
 	while ((waiter = find_grantable_waiter(table, file))) {
 		grant_request(table, &waiter->lock);
-		entry_free(waiter);
+		plock_entry_free(waiter);
 	}
 }
 
@@ -184,7 +184,7 @@ int plock_table_lock(struct plock_table *table, const struct plock *request, boo
 	if (plock_table_find_conflict(table, request)) {
 		if (!wait)
 			return -EAGAIN;
-		entry_add(&lock_to_hash_bucket(table, request)->waiters, request);
+		plock_entry_add(&lock_to_hash_bucket(table, request)->waiters, request);
 		return -EINPROGRESS;
 	}
 	grant_request(table, request);
@@ -205,19 +205,19 @@ bool plock_table_cancel(struct plock_table *table, const struct plock *request)
 
 	list_for_each_entry(waiter, &lock_to_hash_bucket(table, request)->waiters, node) {
 		if (waiter->lock.nodeid == request->nodeid && waiter->lock.id == request->id) {
-			entry_free(waiter);
+			plock_entry_free(waiter);
 			return true;
 		}
 	}
 	return false;
 }
 
-static void free_entries(struct list_head *list)
+static void plock_list_free(struct list_head *list)
 {
 	struct plock_entry *entry, *next;
 
 	list_for_each_entry_safe(entry, next, list, node)
-		entry_free(entry);
+		plock_entry_free(entry);
 }
 
 void plock_table_remove_waiters(struct plock_table *table)
@@ -225,7 +225,7 @@ void plock_table_remove_waiters(struct plock_table *table)
 	unsigned int i;
 
 	for (i = 0; i < PLOCK_BUCKETS; i++)
-		free_entries(&table->buckets[i].waiters);
+		plock_list_free(&table->buckets[i].waiters);
 }
 
 void plock_table_remove_node(struct plock_table *table, u32 nodeid)
@@ -245,7 +245,7 @@ void plock_table_clear(struct plock_table *table)
 
 	plock_table_remove_waiters(table);
 	for (i = 0; i < PLOCK_BUCKETS; i++)
-		free_entries(&table->buckets[i].locks);
+		plock_list_free(&table->buckets[i].locks);
 	table->nr_local = 0;
 }
 

@@ -96,7 +96,7 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
  * cloned from a memory snapshot: the clone has the same load_id as the original, but does not know
  * the incarnations that started after the snapshot (safety.rst, S5).
  */
-static bool join_info_lists_prev_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
+static bool join_info_has_prev_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
 {
 	u32 i;
 
@@ -123,7 +123,7 @@ static bool join_info_proves_io_stopped(const struct cman_sm *sm, u32 index, u64
 	if (!info->load_id || !load_id)
 		return false;
 	if (info->load_id == load_id)
-		return info->drained && join_info_lists_prev_incarnation(info, incarnation);
+		return info->drained && join_info_has_prev_incarnation(info, incarnation);
 	return sm->config.reboot_fences &&
 	       !memcmp(info->machine_id, machine_id, VCS_MACHINE_ID_LEN) &&
 	       memcmp(machine_id, unknown, VCS_MACHINE_ID_LEN) &&

@@ -471,7 +471,7 @@ static void bootstrap_report_wait_reason(struct cman_sm *sm, cman_set found)
 		action->wait = wait;
 }
 
-static void update_condition_start_time(u64 *since_ms, bool cond, u64 now)
+static void track_condition_onset(u64 *since_ms, bool cond, u64 now)
 {
 	if (!cond)
 		*since_ms = 0;
@@ -566,8 +566,8 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	 * start the join_wait timer until that node is gone.
 	 */
 	enough = cman_is_majority(sm, found) && !cman_find_any_unknown_node(sm);
-	update_condition_start_time(&form->majority_ms, enough, sm->now);
-	update_condition_start_time(&form->all_ms, may_form_without_waiting(sm, found), sm->now);
+	track_condition_onset(&form->majority_ms, enough, sm->now);
+	track_condition_onset(&form->all_ms, may_form_without_waiting(sm, found), sm->now);
 	if (form->phase != CMAN_IDLE) {
 		if (sm->now - form->started_ms > cman_failure_timeout_ms(sm))
 			bootstrap_back_off(sm);

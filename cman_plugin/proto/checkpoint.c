@@ -76,7 +76,7 @@ bool cman_checkpoint_view_is_outdated(const struct cman_sm *sm)
 	return local_node_is_member(sm) && cman_peer_has_newer_view(sm);
 }
 
-static void encode_value(struct cman_writer *w, const u8 *value, u32 len)
+static void encode_paxos_value(struct cman_writer *w, const u8 *value, u32 len)
 {
 	cman_put_u16(w, (u16)len);
 	cman_put_bytes(w, value, len);
@@ -92,7 +92,7 @@ static void save_non_member_state(struct cman_writer *w, const struct cman_sm *s
 	cman_put_u64(w, form->promised.incarnation);
 	cman_put_u64(w, form->accepted.ballot);
 	cman_put_u64(w, form->accepted.incarnation);
-	encode_value(w, form->value, form->accepted.ballot ? form->len : 0);
+	encode_paxos_value(w, form->value, form->accepted.ballot ? form->len : 0);
 }
 
 /*
@@ -178,11 +178,11 @@ static void save_member_state(struct cman_writer *w, struct cman_sm *sm)
 	cman_put_u8(w, (u8)(sm->paxos.slot - slot));
 	while (slot < sm->paxos.slot) {
 		batch = cman_paxos_get_decision(&sm->paxos, ++slot);
-		encode_value(w, batch->value, batch->len);
+		encode_paxos_value(w, batch->value, batch->len);
 	}
 	cman_put_u64(w, acceptor->promised);
 	cman_put_u64(w, acceptor->ballot);
-	encode_value(w, acceptor->value, acceptor->ballot ? acceptor->len : 0);
+	encode_paxos_value(w, acceptor->value, acceptor->ballot ? acceptor->len : 0);
 	cman_put_u64(w, cman_set_to_u64(sm->consensus.ended));
 }
 
@@ -203,7 +203,7 @@ size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max)
 	return w.error ? 0 : w.len;
 }
 
-static const u8 *decode_value(struct cman_reader *r, u32 *len)
+static const u8 *decode_paxos_value(struct cman_reader *r, u32 *len)
 {
 	*len = cman_get_u16(r);
 	if (*len > CMAN_VALUE_MAX)
@@ -219,7 +219,7 @@ static const u8 *decode_value(struct cman_reader *r, u32 *len)
 static bool restore_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
 				   u64 ballot, u8 *value, u32 *len)
 {
-	const u8 *from = decode_value(r, len);
+	const u8 *from = decode_paxos_value(r, len);
 
 	if (!from || !ballot != !*len)
 		return false;
@@ -268,7 +268,7 @@ static enum cman_drop restore_batch(struct cman_sm *sm, struct cman_reader *r)
 	size_t pos = 0;
 	u32 len;
 
-	batch = decode_value(r, &len);
+	batch = decode_paxos_value(r, &len);
 	if (!batch || cman_batch_check(batch, len))
 		return CMAN_DROP_RANGE;
 	cman_paxos_learn(&sm->paxos, sm->paxos.slot + 1, sm->state.generation, batch, len);
@@ -314,7 +314,7 @@ static enum cman_drop restore_view(struct cman_sm *sm, struct cman_reader *r)
 	const u8 *view;
 	u32 len;
 
-	view = decode_value(r, &len);
+	view = decode_paxos_value(r, &len);
 	if (!view)
 		return CMAN_DROP_SHORT;
 	if (cman_view_decode(&sm->next, view, len) || !restore_nodelist(sm) ||

@@ -121,7 +121,7 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
  * after the conflict has lasted for two heartbeat timeouts, because a node that was paused may
  * wrongly report quorum for up to one heartbeat timeout.
  */
-void cman_leave_check_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg)
+void cman_leave_if_other_cluster_wins(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	struct cman_leave *leave = &sm->leave;
 

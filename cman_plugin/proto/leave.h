@@ -12,7 +12,7 @@ void cman_leave_recv_request(struct cman_sm *sm, u32 index);
 enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_from *from,
 				       const struct cman_msg *msg);
 /* Handle a HELLO that may come from another cluster with the same key (safety.rst, P10). */
-void cman_leave_check_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg);
+void cman_leave_if_other_cluster_wins(struct cman_sm *sm, const struct cman_msg *msg);
 /* Handle a decided view that no longer contains this node. */
 void cman_leave_handle_own_removal(struct cman_sm *sm);
 /*

@@ -140,7 +140,7 @@ static void reconfig_send_nodelist(struct cman_sm *sm, u32 index, u8 type,
 }
 
 /* Record a requested nodelist change. The request expires after the failure detection time. */
-static void reconfig_record_request(struct cman_sm *sm, const struct cman_nodelist *joint)
+static void reconfig_save_request(struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	sm->reconfig.requested = *joint;
 	sm->reconfig.until_ms = sm->now + cman_failure_timeout_ms(sm);
@@ -216,7 +216,7 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	if (!joint_nodelist_has_quorum(sm, next))
 		return -ENOLINK;
 	if (coordinator == sm->self)
-		reconfig_record_request(sm, next);
+		reconfig_save_request(sm, next);
 	else
 		reconfig_send_nodelist(sm, coordinator, CMAN_MSG_RECONFIG, next);
 	return 0;
@@ -484,7 +484,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 	if (sm->role != CMAN_ROLE_MEMBER || (is_valid_next_nodelist(sm, next) && next->forced))
 		*adopt = next;
 	else if (is_valid_next_nodelist(sm, next) && joint_nodelist_derives_from(next, own))
-		reconfig_record_request(sm, next);
+		reconfig_save_request(sm, next);
 	else
 		return CMAN_DROP_STATE;
 	return CMAN_DROP_NONE;

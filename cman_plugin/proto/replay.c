@@ -2,12 +2,12 @@
 /* Sliding windows for replay protection. */
 #include "replay.h"
 
-static bool window_has_seen(const struct cman_sender *sender, u64 age)
+static bool replay_window_has_seen(const struct cman_sender *sender, u64 age)
 {
 	return sender->seen[age / 64] & BIT_ULL(age % 64);
 }
 
-static void window_advance(struct cman_sender *sender, u64 by)
+static void replay_window_advance(struct cman_sender *sender, u64 by)
 {
 	u32 words = (u32)(by / 64), bits = by % 64;
 	int i;
@@ -27,18 +27,18 @@ static void window_advance(struct cman_sender *sender, u64 by)
 	}
 }
 
-static bool window_accept_seq(struct cman_sender *sender, u64 seq)
+static bool replay_window_accept_seq(struct cman_sender *sender, u64 seq)
 {
 	u64 age;
 
 	if (seq > sender->top) {
-		window_advance(sender, seq - sender->top);
+		replay_window_advance(sender, seq - sender->top);
 		sender->top = seq;
 		sender->seen[0] |= 1;
 		return true;
 	}
 	age = sender->top - seq;
-	if (age >= CMAN_REPLAY_BITS || window_has_seen(sender, age))
+	if (age >= CMAN_REPLAY_BITS || replay_window_has_seen(sender, age))
 		return false;
 	sender->seen[age / 64] |= BIT_ULL(age % 64);
 	return true;
@@ -82,7 +82,7 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 
 	if (!sender)
 		return CMAN_REPLAY_PROBE;
-	if (!window_accept_seq(sender, outer->seq))
+	if (!replay_window_accept_seq(sender, outer->seq))
 		return CMAN_REPLAY_DROP;
 	if (cman_msg_is_time_sensitive(type)) {
 		/*
@@ -133,7 +133,7 @@ u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
 
 	if (!sender)
 		sender = replay_new_sender(replay, member, outer->incarnation, now_ms);
-	if (window_accept_seq(sender, outer->seq) && outer->seq >= sender->latest_seq) {
+	if (replay_window_accept_seq(sender, outer->seq) && outer->seq >= sender->latest_seq) {
 		if (!sender->latest_seq)
 			memset(sender->seen, 0xff, sizeof(sender->seen));
 		sender->latest_seq = outer->seq;

@@ -227,7 +227,7 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 	} else if (cman_consensus_recv_hello(sm, from, msg)) {
 		sm->leave.mutually_fenced = true;
 	} else {
-		cman_leave_check_cluster_conflict(sm, msg);
+		cman_leave_if_other_cluster_wins(sm, msg);
 	}
 	return CMAN_DROP_NONE;
 }
@@ -238,7 +238,7 @@ static enum cman_drop sm_recv_from_unknown_node(struct cman_sm *sm, u32 nodeid,
 {
 	if (msg->type == CMAN_MSG_HELLO) {
 		cman_detect_add_unknown_node(sm, nodeid, msg->role);
-		cman_leave_check_cluster_conflict(sm, msg);
+		cman_leave_if_other_cluster_wins(sm, msg);
 	}
 	return CMAN_DROP_SENDER;
 }

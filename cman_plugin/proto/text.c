@@ -272,8 +272,8 @@ int cman_format_refusal(const struct cman_action *action, char *text, size_t len
 	}
 }
 
-static void format_quorum_lost(const struct cman_config *config, cman_set silent,
-			       char *text, size_t len)
+static void describe_quorum_loss(const struct cman_config *config, cman_set silent,
+				 char *text, size_t len)
 {
 	char set[128];
 
@@ -288,7 +288,7 @@ static void format_quorum_lost(const struct cman_config *config, cman_set silent
 		  set);
 }
 
-static void format_join_refused_log(const struct cman_action *action, char *text, size_t len)
+static void describe_refused_joiner(const struct cman_action *action, char *text, size_t len)
 {
 	u32 nodeid = action->log.nodeid;
 	u64 option = action->log.a;
@@ -403,11 +403,11 @@ void cman_format_log_entry(const struct cman_config *config,
 		return;
 	}
 	if (code == CMAN_LOG_QUORUM_LOST) {
-		format_quorum_lost(config, cman_set_from_u64(action->log.a), text, len);
+		describe_quorum_loss(config, cman_set_from_u64(action->log.a), text, len);
 		return;
 	}
 	if (code == CMAN_LOG_REFUSED) {
-		format_join_refused_log(action, text, len);
+		describe_refused_joiner(action, text, len);
 		return;
 	}
 	if (code < ARRAY_SIZE(log_lines) && log_lines[code])
@@ -441,8 +441,8 @@ static bool log_entry_equal(const struct cman_action *x, const struct cman_actio
 }
 
 /* Return the repeat counter for @line. If there is none, reuse the least recently used counter. */
-static struct cman_repeat *find_repeat_counter(struct cman_repeats *repeats,
-					       const struct cman_action *line)
+static struct cman_repeat *find_log_entry_counter(struct cman_repeats *repeats,
+						  const struct cman_action *line)
 {
 	struct cman_repeat *repeat, *oldest = repeats->list;
 
@@ -458,7 +458,7 @@ static struct cman_repeat *find_repeat_counter(struct cman_repeats *repeats,
 }
 
 /**
- * cman_count_log_repeat() - count the occurrences of a log entry
+ * cman_count_log_occurrence() - count the occurrences of a log entry
  * @repeats: zero-initialized state, locked by the caller
  * @line: a CMAN_ACT_LOG action
  * @now_ms: monotonic time
@@ -468,9 +468,10 @@ static struct cman_repeat *find_repeat_counter(struct cman_repeats *repeats,
  *
  * Return: the number of occurrences including this one, so 1 for a new entry.
  */
-u32 cman_count_log_repeat(struct cman_repeats *repeats, const struct cman_action *line, u64 now_ms)
+u32 cman_count_log_occurrence(struct cman_repeats *repeats, const struct cman_action *line,
+			      u64 now_ms)
 {
-	struct cman_repeat *repeat = find_repeat_counter(repeats, line);
+	struct cman_repeat *repeat = find_log_entry_counter(repeats, line);
 
 	if (now_ms - repeat->last_rx_ms >= CMAN_REPEAT_FORGET_MS)
 		repeat->count = 0;

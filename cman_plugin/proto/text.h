@@ -41,6 +41,7 @@ struct cman_repeats {
 	struct cman_repeat list[CMAN_REPEATS_MAX];
 };
 
-u32 cman_count_log_repeat(struct cman_repeats *repeats, const struct cman_action *line, u64 now_ms);
+u32 cman_count_log_occurrence(struct cman_repeats *repeats, const struct cman_action *line,
+			      u64 now_ms);
 
 #endif /* _CMAN_PROTO_TEXT_H */

@@ -80,7 +80,8 @@ static int minigfs_journal_set_state(struct minigfs *fs, enum minigfs_journal_st
 	return minigfs_write_journal_header(fs, fs->jid, header);
 }
 
-static int minigfs_slot_write(struct minigfs *fs, u32 journal, const struct minigfs_pending *entry)
+static int minigfs_write_data_slot(struct minigfs *fs, u32 journal,
+				   const struct minigfs_pending *entry)
 {
 	union minigfs_block block = { };
 
@@ -89,7 +90,7 @@ static int minigfs_slot_write(struct minigfs *fs, u32 journal, const struct mini
 	block.slot.value = cpu_to_le64(entry->value);
 	block.slot.seq = cpu_to_le64(entry->seq);
 	block.slot.journal = cpu_to_le32(journal);
-	return minigfs_write(fs, minigfs_slot_lba(fs, entry->slot),
+	return minigfs_write(fs, minigfs_data_slot_lba(fs, entry->slot),
 			     MINIGFS_SLOT, entry->slot, &block, 0);
 }
 
@@ -109,9 +110,9 @@ int minigfs_read_metadata(struct minigfs *fs)
 }
 
 /* Return true if @record has sequence number @seq and was written by the journal's owner. */
-static bool minigfs_record_is_valid(const struct minigfs *fs,
-				    const struct minigfs_journal *header,
-				    const struct minigfs_record *record, u64 seq)
+static bool minigfs_journal_record_is_valid(const struct minigfs *fs,
+					    const struct minigfs_journal *header,
+					    const struct minigfs_record *record, u64 seq)
 {
 	return le64_to_cpu(record->seq) == seq &&
 	       record->owner.nodeid == header->owner.nodeid &&
@@ -120,7 +121,8 @@ static bool minigfs_record_is_valid(const struct minigfs *fs,
 }
 
 /* Apply @record to its slot. Returns 1 if applied now, 0 if applied earlier, or -errno. */
-static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct minigfs_record *record)
+static int minigfs_apply_journal_record(struct minigfs *fs, u32 index,
+					const struct minigfs_record *record)
 {
 	struct minigfs_pending entry = {
 		.slot = le32_to_cpu(record->slot),
@@ -132,7 +134,8 @@ static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct mini
 	u64 count;
 	int err;
 
-	err = minigfs_read(fs, minigfs_slot_lba(fs, entry.slot), MINIGFS_SLOT, entry.slot, &block);
+	err = minigfs_read(fs, minigfs_data_slot_lba(fs, entry.slot),
+			   MINIGFS_SLOT, entry.slot, &block);
 	if (err)
 		return err;
 	count = le64_to_cpu(block.slot.count);
@@ -143,7 +146,7 @@ static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct mini
 		       entry.slot, count, fs->nodeids[index], le64_to_cpu(record->old_count));
 		return -EUCLEAN;
 	}
-	return minigfs_slot_write(fs, index, &entry) ?: 1;
+	return minigfs_write_data_slot(fs, index, &entry) ?: 1;
 }
 
 /* Replay journal @index idempotently, and store its last sequence number in @head. */
@@ -158,13 +161,13 @@ static int minigfs_replay_journal(struct minigfs *fs, u32 index, u64 *head, u32 
 	*count = 0;
 	*applied = 0;
 	for (*head = tail; *head < tail + fs->journal_blocks; ++*head) {
-		ret = minigfs_read(fs, minigfs_record_lba(fs, index, *head + 1),
+		ret = minigfs_read(fs, minigfs_journal_record_lba(fs, index, *head + 1),
 				   MINIGFS_RECORD, index, &block);
 		if (ret && ret != -EUCLEAN)
 			return ret;
-		if (ret || !minigfs_record_is_valid(fs, header, &block.record, *head + 1))
+		if (ret || !minigfs_journal_record_is_valid(fs, header, &block.record, *head + 1))
 			break;
-		ret = minigfs_apply_record(fs, index, &block.record);
+		ret = minigfs_apply_journal_record(fs, index, &block.record);
 		if (ret < 0)
 			return ret;
 		++*count;
@@ -217,7 +220,7 @@ static int minigfs_writeback(struct minigfs *fs)
 	if (!fs->nr_pending)
 		return 0;
 	for (i = 0; i < fs->nr_pending; i++) {
-		err = minigfs_slot_write(fs, fs->jid, &fs->pending[i]);
+		err = minigfs_write_data_slot(fs, fs->jid, &fs->pending[i]);
 		if (err)
 			return err;
 		atomic64_inc(&fs->stats.applied);
@@ -259,7 +262,7 @@ int minigfs_commit_transaction(struct minigfs *fs)
 	block.record.new_count = cpu_to_le64(entry->count);
 	block.record.value = cpu_to_le64(entry->value);
 	block.record.slot = cpu_to_le32(entry->slot);
-	err = minigfs_write(fs, minigfs_record_lba(fs, fs->jid, entry->seq),
+	err = minigfs_write(fs, minigfs_journal_record_lba(fs, fs->jid, entry->seq),
 			    MINIGFS_RECORD, fs->jid, &block, REQ_FUA);
 	if (err)
 		return err;
@@ -277,7 +280,7 @@ static int minigfs_load_slot_range(struct minigfs *fs, u32 index)
 	int err;
 
 	for (slot = index * fs->range_slots; slot < (index + 1) * fs->range_slots; slot++) {
-		err = minigfs_read(fs, minigfs_slot_lba(fs, slot), MINIGFS_SLOT, slot, &block);
+		err = minigfs_read(fs, minigfs_data_slot_lba(fs, slot), MINIGFS_SLOT, slot, &block);
 		if (err)
 			return err;
 		fs->slot_cache[slot].count = le64_to_cpu(block.slot.count);

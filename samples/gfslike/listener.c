@@ -238,8 +238,8 @@ static int minigfs_run_workload_step(struct minigfs *fs, unsigned int *delay_ms)
 	return minigfs_commit_transaction(fs);
 }
 
-static int minigfs_run_phase_io(struct minigfs *fs, enum minigfs_phase phase,
-				bool closing, unsigned int *delay_ms)
+static int minigfs_do_io_for_phase(struct minigfs *fs, enum minigfs_phase phase,
+				   bool closing, unsigned int *delay_ms)
 {
 	if (closing)
 		return minigfs_journal_close(fs);
@@ -260,7 +260,7 @@ static bool minigfs_run_phase(struct minigfs *fs, enum minigfs_phase phase,
 	int err;
 
 	noio = memalloc_noio_save();
-	err = minigfs_run_phase_io(fs, phase, closing, delay_ms);
+	err = minigfs_do_io_for_phase(fs, phase, closing, delay_ms);
 	memalloc_noio_restore(noio);
 	stopped = minigfs_work_end(fs, phase, closing, err);
 	if (minigfs_is_disk_error(err)) {

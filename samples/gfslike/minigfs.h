@@ -150,21 +150,21 @@ static inline u64 minigfs_range_lba(const struct minigfs *fs, u32 index)
 	return 1 + fs->nr_journals + index;
 }
 
-static inline u64 minigfs_record_lba(const struct minigfs *fs, u32 index, u64 seq)
+static inline u64 minigfs_journal_record_lba(const struct minigfs *fs, u32 index, u64 seq)
 {
 	u32 at = do_div(seq, fs->journal_blocks);
 
 	return 1 + 2 * fs->nr_journals + (u64)index * fs->journal_blocks + at;
 }
 
-static inline u64 minigfs_slot_lba(const struct minigfs *fs, u32 slot)
+static inline u64 minigfs_data_slot_lba(const struct minigfs *fs, u32 slot)
 {
 	return 1 + 2 * fs->nr_journals + (u64)fs->nr_journals * fs->journal_blocks + slot;
 }
 
 static inline u64 minigfs_total_blocks(const struct minigfs *fs)
 {
-	return minigfs_slot_lba(fs, fs->nr_journals * fs->range_slots);
+	return minigfs_data_slot_lba(fs, fs->nr_journals * fs->range_slots);
 }
 
 /* journal.c */

@@ -68,7 +68,7 @@ static int write_journals_and_ranges(const struct layout *layout)
 }
 
 /* Write empty records. Their sequence number, 0, is never valid, so a replay stops there. */
-static int write_empty_records(const struct layout *layout)
+static int write_empty_journal_records(const struct layout *layout)
 {
 	__u64 at = 1 + 2 * layout->nr_journals;
 	int ret = 0;
@@ -82,7 +82,7 @@ static int write_empty_records(const struct layout *layout)
 	return ret;
 }
 
-static int write_empty_slots(const struct layout *layout)
+static int write_empty_data_slots(const struct layout *layout)
 {
 	__u64 at = 1 + 2 * layout->nr_journals +
 		   (__u64)layout->nr_journals * layout->journal_blocks;
@@ -222,7 +222,8 @@ int main(int argc, char **argv)
 	if (layout.fd < 0)
 		err(1, "%s", layout.device);
 	if (erase_super(&layout) || write_journals_and_ranges(&layout) ||
-	    write_empty_records(&layout) || write_empty_slots(&layout) || write_super(&layout))
+	    write_empty_journal_records(&layout) || write_empty_data_slots(&layout) ||
+	    write_super(&layout))
 		return 1;
 	if (fsync(layout.fd) || close(layout.fd))
 		err(1, "%s", layout.device);

@@ -75,7 +75,7 @@ static void change_lists_only_group_members_test(struct kunit *test)
 	group->slots[5] = (struct vcs_slot) { 1, 4, .state = VCS_SLOT_LEFT };
 	group->slots[6] = (struct vcs_slot) { 2, 2,
 						.state = VCS_SLOT_WITHDRAWN };
-	vcs_change_fill_from_group(buf, group, view, hostnames);
+	vcs_build_membership_change(buf, group, view, hostnames);
 	expect_change(test, &buf->change, "+3.3 -4.1 !2.1 !2.2 ");
 	KUNIT_EXPECT_FALSE(test, buf->change.failed[0].withdrawn);
 	KUNIT_EXPECT_TRUE(test, buf->change.failed[1].withdrawn);
@@ -84,7 +84,7 @@ static void change_lists_only_group_members_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, buf->change.id.seq, 9);
 	KUNIT_EXPECT_FALSE(test, buf->change.first);
 	group->finished_seq = 0;
-	vcs_change_fill_from_group(buf, group, view, hostnames);
+	vcs_build_membership_change(buf, group, view, hostnames);
 	KUNIT_EXPECT_TRUE(test, buf->change.first);
 }
 
@@ -94,8 +94,8 @@ static void full_hostname_table_drops_oldest_test(struct kunit *test)
 	u32 nodeid;
 
 	for (nodeid = 1; nodeid <= VCS_GROUP_SLOTS + 1; nodeid++) {
-		vcs_hostname_record(hostnames, nodeid, "old");
-		vcs_hostname_record(hostnames, nodeid, "new");
+		vcs_hostname_store(hostnames, nodeid, "old");
+		vcs_hostname_store(hostnames, nodeid, "new");
 	}
 	KUNIT_EXPECT_STREQ(test, vcs_hostname_lookup(hostnames, 1), "");
 	KUNIT_EXPECT_STREQ(test, vcs_hostname_lookup(hostnames, 2), "new");

@@ -348,11 +348,11 @@ static void log_repeat_count_expires_test(struct kunit *test)
 	struct cman_action line = make_log_action(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
 	u64 now = 5;
 
-	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, now), 1);
+	KUNIT_EXPECT_EQ(test, cman_count_log_occurrence(&engine->repeats, &line, now), 1);
 	now += CMAN_REPEAT_FORGET_MS - 1;
-	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, now), 2);
+	KUNIT_EXPECT_EQ(test, cman_count_log_occurrence(&engine->repeats, &line, now), 2);
 	now += CMAN_REPEAT_FORGET_MS;
-	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, now), 1);
+	KUNIT_EXPECT_EQ(test, cman_count_log_occurrence(&engine->repeats, &line, now), 1);
 }
 
 /* When the table of repeat counts is full, its least recently used entry is replaced. */
@@ -364,13 +364,13 @@ static void full_repeat_table_replaces_lru_entry_test(struct kunit *test)
 
 	for (i = 0; i <= CMAN_REPEATS_MAX; i++) {
 		line = make_log_action(CMAN_LOG_JOIN_BLOCKED, i + 1, 0, 0);
-		cman_count_log_repeat(&engine->repeats, &line, i + 1);
+		cman_count_log_occurrence(&engine->repeats, &line, i + 1);
 	}
-	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, 1000), 2);
+	KUNIT_EXPECT_EQ(test, cman_count_log_occurrence(&engine->repeats, &line, 1000), 2);
 	line = make_log_action(CMAN_LOG_JOIN_BLOCKED, 2, 0, 0);
-	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, 1000), 2);
+	KUNIT_EXPECT_EQ(test, cman_count_log_occurrence(&engine->repeats, &line, 1000), 2);
 	line = make_log_action(CMAN_LOG_JOIN_BLOCKED, 1, 0, 0);
-	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, 1000), 1);
+	KUNIT_EXPECT_EQ(test, cman_count_log_occurrence(&engine->repeats, &line, 1000), 1);
 }
 
 /* Ballots and empty sets are formatted for human readers. */

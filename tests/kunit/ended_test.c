@@ -146,7 +146,7 @@ static void oldest_ended_cluster_is_dropped_test(struct kunit *test)
 	KUNIT_EXPECT_GT(test, count_in_log("c", "no such provider"), 0);
 	fail_to_join(test, "c");
 	KUNIT_EXPECT_EQ(test, 4, count_ended_clusters(test));
-	vcs_ended_list_clear(vcs_net(&init_net));
+	vcs_clear_ended_clusters(vcs_net(&init_net));
 	KUNIT_EXPECT_EQ(test, 0, count_ended_clusters(test));
 }
 

@@ -192,7 +192,7 @@ int fake_provider_register_with(u32 features)
 	INIT_WORK(&fake.deliver, deliver_work);
 	fake_provider.features = features;
 	/* Do not inherit the cluster log of an earlier test. */
-	vcs_ended_list_clear(vcs_net(&init_net));
+	vcs_clear_ended_clusters(vcs_net(&init_net));
 	return vcs_register_provider(&fake_provider);
 }
 

@@ -79,7 +79,7 @@ void vcs_schedule_log_notify(struct vcs_cluster *cluster)
 {
 }
 
-void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+void vcs_post_fence_event(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			  enum vcs_fence_state state, u32 actor, const char *text)
 {
 }

@@ -91,7 +91,7 @@ static struct dump *dump_ctx_alloc_for_cluster(struct netlink_callback *cb)
 	return dump;
 }
 
-static int dump_report_saved_error(struct netlink_callback *cb)
+static int dump_return_saved_error(struct netlink_callback *cb)
 {
 	return vcs_nl_error(cb->extack, NULL, dump_ctx_from_cb(cb)->err,
 			    dump_ctx_from_cb(cb)->errmsg);
@@ -136,7 +136,7 @@ static int dump_put_remaining_msgs(struct sk_buff *skb, struct netlink_callback 
 	int err;
 
 	if (dump->err)
-		return dump_report_saved_error(cb);
+		return dump_return_saved_error(cb);
 	for (; dump->next < dump->nr; dump->next++) {
 		err = dump_put_message(skb, cb, fill, dump->next);
 		if (err)
@@ -353,7 +353,7 @@ int vcs_nl_get_log_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 	void *hdr;
 
 	if (dump->err)
-		return dump_report_saved_error(cb);
+		return dump_return_saved_error(cb);
 	while (vcs_log_read(dump->cluster, dump->log_next, &entry) &&
 	       entry.seq < dump->log_end) {
 		hdr = genlmsg_put(skb, NETLINK_CB(cb->skb).portid,

@@ -109,7 +109,7 @@ static void event_enqueue(struct vcs_cluster *cluster, struct vcs_queued_event *
 	schedule_notify_work(cluster, VCS_PENDING_EVENTS, ev);
 }
 
-void vcs_event_post_cluster_state(struct vcs_cluster *cluster)
+void vcs_post_cluster_state_event(struct vcs_cluster *cluster)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_CLUSTER_STATE,
@@ -120,7 +120,7 @@ void vcs_event_post_cluster_state(struct vcs_cluster *cluster)
 	event_enqueue(cluster, &ev, cluster->state_reason);
 }
 
-void vcs_event_post_view(struct vcs_cluster *cluster, const struct vcs_view *view)
+void vcs_post_view_event(struct vcs_cluster *cluster, const struct vcs_view *view)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_VIEW,
@@ -133,7 +133,7 @@ void vcs_event_post_view(struct vcs_cluster *cluster, const struct vcs_view *vie
 	event_enqueue(cluster, &ev, NULL);
 }
 
-void vcs_event_post_quorum(struct vcs_cluster *cluster, const char *reason)
+void vcs_post_quorum_event(struct vcs_cluster *cluster, const char *reason)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_QUORUM,
@@ -157,7 +157,7 @@ static const char *member_event_name(enum vcs_event_kind kind)
 	}
 }
 
-void vcs_event_post_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
+void vcs_post_member_event(struct vcs_cluster *cluster, enum vcs_event_kind kind,
 			   u32 nodeid, u64 incarnation, const char *reason)
 {
 	struct vcs_queued_event ev = {
@@ -171,7 +171,7 @@ void vcs_event_post_member(struct vcs_cluster *cluster, enum vcs_event_kind kind
 	event_enqueue(cluster, &ev, reason);
 }
 
-void vcs_event_post_suspect(struct vcs_cluster *cluster, u32 nodeid,
+void vcs_post_suspect_event(struct vcs_cluster *cluster, u32 nodeid,
 			    u64 incarnation, bool suspect, const char *reason)
 {
 	struct vcs_queued_event ev = {
@@ -185,7 +185,7 @@ void vcs_event_post_suspect(struct vcs_cluster *cluster, u32 nodeid,
 	event_enqueue(cluster, &ev, reason);
 }
 
-void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+void vcs_post_fence_event(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			  enum vcs_fence_state fence, u32 actor, const char *text)
 {
 	struct vcs_queued_event ev = {
@@ -201,7 +201,7 @@ void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnati
 	event_enqueue(cluster, &ev, text);
 }
 
-void vcs_event_post_listener_phase(struct vcs_cluster *cluster, const char *name,
+void vcs_post_listener_phase_event(struct vcs_cluster *cluster, const char *name,
 				   enum vcs_level level, enum vcs_phase phase,
 				   u64 recovery_seq, const char *waiting_for)
 {

@@ -43,18 +43,18 @@ struct vcs_queued_event {
 	char text[VCS_TEXT_MAX + 1];
 };
 
-/* The vcs_event_post_*() functions queue an event for user space. The caller holds cluster.lock. */
-void vcs_event_post_cluster_state(struct vcs_cluster *cluster);
-void vcs_event_post_view(struct vcs_cluster *cluster, const struct vcs_view *view);
-void vcs_event_post_quorum(struct vcs_cluster *cluster, const char *reason);
+/* The vcs_post_*_event() functions queue an event for user space. The caller holds cluster.lock. */
+void vcs_post_cluster_state_event(struct vcs_cluster *cluster);
+void vcs_post_view_event(struct vcs_cluster *cluster, const struct vcs_view *view);
+void vcs_post_quorum_event(struct vcs_cluster *cluster, const char *reason);
 /* Posts a membership event; @kind is one of VCS_EVENT_NODE_*. */
-void vcs_event_post_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
+void vcs_post_member_event(struct vcs_cluster *cluster, enum vcs_event_kind kind,
 			   u32 nodeid, u64 incarnation, const char *reason);
-void vcs_event_post_suspect(struct vcs_cluster *cluster, u32 nodeid,
+void vcs_post_suspect_event(struct vcs_cluster *cluster, u32 nodeid,
 			    u64 incarnation, bool suspect, const char *reason);
-void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+void vcs_post_fence_event(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			  enum vcs_fence_state fence, u32 actor, const char *text);
-void vcs_event_post_listener_phase(struct vcs_cluster *cluster, const char *name,
+void vcs_post_listener_phase_event(struct vcs_cluster *cluster, const char *name,
 				   enum vcs_level level, enum vcs_phase phase,
 				   u64 recovery_seq, const char *waiting_for);
 

@@ -49,7 +49,7 @@ void vcs_incarnation_tracking_reset(void)
 	spin_unlock(&incarnations_lock);
 }
 
-static struct node_history *history_find_or_add_locked(const struct vcs_cluster *cluster)
+static struct node_history *node_history_find_or_add_locked(const struct vcs_cluster *cluster)
 {
 	struct node_history *p;
 
@@ -64,9 +64,9 @@ static struct node_history *history_find_or_add_locked(const struct vcs_cluster 
 	return p;
 }
 
-static void history_record_join_attempt_locked(struct vcs_cluster *cluster)
+static void remember_join_attempt_locked(struct vcs_cluster *cluster)
 {
-	struct node_history *p = history_find_or_add_locked(cluster);
+	struct node_history *p = node_history_find_or_add_locked(cluster);
 
 	cluster->local.prev_incarnations[0] = p->last_member;
 	cluster->local.prev_incarnations[1] = p->last;
@@ -76,7 +76,7 @@ static void history_record_join_attempt_locked(struct vcs_cluster *cluster)
 void vcs_incarnation_mark_joined(struct vcs_cluster *cluster)
 {
 	spin_lock(&incarnations_lock);
-	history_find_or_add_locked(cluster)->last_member = cluster->incarnation;
+	node_history_find_or_add_locked(cluster)->last_member = cluster->incarnation;
 	cluster->local.joined = true;
 	spin_unlock(&incarnations_lock);
 }
@@ -126,7 +126,7 @@ int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid)
 		err = -EBUSY;
 	} else {
 		supersede_other_incarnations_locked(cluster);
-		history_record_join_attempt_locked(cluster);
+		remember_join_attempt_locked(cluster);
 		list_move(&cluster->local.node, &incarnations);
 	}
 	spin_unlock(&incarnations_lock);
@@ -159,7 +159,7 @@ void vcs_incarnation_mark_io_in_flight(struct vcs_cluster *cluster)
 	struct node_history *p;
 
 	spin_lock(&incarnations_lock);
-	p = history_find_or_add_locked(cluster);
+	p = node_history_find_or_add_locked(cluster);
 	p->last_member = 0;
 	p->last = 0;
 	spin_unlock(&incarnations_lock);

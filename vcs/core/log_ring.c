@@ -82,7 +82,7 @@ enum vcs_log_category vcs_log_code_category(enum vcs_log_code code)
 	}
 }
 
-static struct vcs_log_entry *ring_entry_at(struct vcs_log_ring *ring, int category, u64 nr)
+static struct vcs_log_entry *log_ring_entry_at(struct vcs_log_ring *ring, int category, u64 nr)
 {
 	return &ring->entries[category * VCS_LOG_ENTRIES + nr % VCS_LOG_ENTRIES];
 }
@@ -109,7 +109,7 @@ static u32 ring_nr_duplicates_locked(struct vcs_log_ring *ring, enum vcs_log_cat
 	if (category != VCS_LOG_CAT_FENCING && category != VCS_LOG_CAT_REFUSED)
 		return 0;
 	for (back = 1; back <= min_t(u64, nr, REPEAT_WINDOW_ENTRIES); back++) {
-		prev = ring_entry_at(ring, category, nr - back);
+		prev = log_ring_entry_at(ring, category, nr - back);
 		if (log_entry_is_duplicate(prev, entry))
 			return prev->count;
 	}
@@ -125,7 +125,7 @@ void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry)
 	spin_lock_irqsave(&ring->lock, flags);
 	entry->seq = ring->next++;
 	entry->count = 1 + ring_nr_duplicates_locked(ring, category, entry);
-	*ring_entry_at(ring, category, ring->nr[category]++) = *entry;
+	*log_ring_entry_at(ring, category, ring->nr[category]++) = *entry;
 	spin_unlock_irqrestore(&ring->lock, flags);
 }
 
@@ -138,12 +138,12 @@ static const struct vcs_log_entry *ring_find_by_seq_locked(struct vcs_log_ring *
 
 	while (low < high) {
 		middle = low + (high - low) / 2;
-		if (ring_entry_at(ring, category, middle)->seq < seq)
+		if (log_ring_entry_at(ring, category, middle)->seq < seq)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	return low < end ? ring_entry_at(ring, category, low) : NULL;
+	return low < end ? log_ring_entry_at(ring, category, low) : NULL;
 }
 
 bool vcs_log_read(struct vcs_cluster *cluster, u64 seq, struct vcs_log_entry *entry)

@@ -73,8 +73,8 @@ static bool local_node_is_actor(struct vcs_cluster *cluster, const struct vcs_fe
 }
 
 /* Return the fence list entry for @op, or NULL if a later attempt or result has superseded @op. */
-static struct vcs_fence_entry *fence_op_find_list_entry(struct vcs_fencing *fencing,
-							const struct vcs_fence_op *op)
+static struct vcs_fence_entry *find_fence_entry_for_op(struct vcs_fencing *fencing,
+						       const struct vcs_fence_op *op)
 {
 	struct vcs_fence_entry *entry;
 
@@ -104,7 +104,7 @@ static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op, job);
 	struct vcs_cluster *cluster = job->cluster;
 
-	return fence_op_find_list_entry(cluster->fences, op) && cluster->quorate &&
+	return find_fence_entry_for_op(cluster->fences, op) && cluster->quorate &&
 	       cluster->state == VCS_CLUSTER_MEMBER;
 }
 
@@ -195,7 +195,7 @@ static void fence_op_extend_timeout_locked(struct vcs_fencing *fencing,
 
 static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fence_op *op)
 {
-	struct vcs_fence_entry *entry = fence_op_find_list_entry(fencing, op);
+	struct vcs_fence_entry *entry = find_fence_entry_for_op(fencing, op);
 
 	switch (op->state) {
 	case VCS_FENCE_OP_FREE:

@@ -46,8 +46,8 @@ static enum vcs_fence_state fence_entry_uapi_state(const struct vcs_fence_entry 
 	return vcs_fence_entry_is_storage_only(entry) ? VCS_FENCE_STORAGE_FENCED : entry->state;
 }
 
-static void fence_entry_report_change_locked(struct vcs_cluster *cluster,
-					     struct vcs_fence_entry *entry)
+static void announce_fence_state_locked(struct vcs_cluster *cluster,
+					struct vcs_fence_entry *entry)
 {
 	bool known = entry->local.since_ms;
 
@@ -80,7 +80,7 @@ static void fence_entry_report_change_locked(struct vcs_cluster *cluster,
 	    entry->nodeid == cluster->local_nodeid &&
 	    entry->incarnation == cluster->incarnation)
 		cluster->self_evict_reason = "this node was fenced";
-	vcs_event_post_fence(cluster, entry->nodeid, entry->incarnation,
+	vcs_post_fence_event(cluster, entry->nodeid, entry->incarnation,
 			     fence_entry_uapi_state(entry), entry->actor,
 			     entry->state == VCS_FENCE_FENCED ? entry->method :
 								entry->reason);
@@ -92,7 +92,7 @@ static void fence_notify_changes_locked(struct vcs_cluster *cluster)
 	struct vcs_fence_entry *entry;
 
 	while ((entry = vcs_fence_list_pop_changed_entry(list)))
-		fence_entry_report_change_locked(cluster, entry);
+		announce_fence_state_locked(cluster, entry);
 	vcs_fence_list_trim_history(list);
 	vcs_schedule_sysfs_sync(cluster);
 	vcs_subsys_notify_change_locked(cluster);
@@ -146,8 +146,8 @@ static void add_fences_for_failed_nodes_locked(struct vcs_cluster *cluster,
  * when the target can no longer renew its lease, so the timer cannot expire before the lease does
  * (reserve.rst, R6).
  */
-static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation,
-					   u32 ms)
+static void start_target_lease_timer_locked(struct vcs_fencing *fencing, u32 nodeid,
+					    u64 incarnation, u32 ms)
 {
 	struct vcs_fence_entry *entry = vcs_fence_list_find(&fencing->list, nodeid, incarnation);
 
@@ -172,7 +172,7 @@ static void record_prequorum_fence_locked(struct vcs_fencing *fencing, u32 nodei
 	}
 	vcs_fence_list_set_storage_fenced(&fencing->list, nodeid, fenced->incarnation, 0,
 					  "before-removal");
-	fence_start_lease_timer_locked(fencing, nodeid, fenced->incarnation, fenced->lease_ms);
+	start_target_lease_timer_locked(fencing, nodeid, fenced->incarnation, fenced->lease_ms);
 }
 
 void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
@@ -299,8 +299,8 @@ static int fence_dispatch_msg_locked(struct vcs_cluster *cluster, u32 from,
 		receive_fence_confirm_locked(cluster, from, msg);
 		break;
 	case VCS_MSG_FENCE_LEASE:
-		fence_start_lease_timer_locked(cluster->fences, msg->nodeid, msg->incarnation,
-					       msg->time_ms);
+		start_target_lease_timer_locked(cluster->fences, msg->nodeid, msg->incarnation,
+						msg->time_ms);
 		break;
 	case VCS_MSG_FENCE_ALIVE:
 		vcs_prequorum_invalidate_locked(cluster->fences, from);

@@ -50,8 +50,8 @@ static bool job_is_needed(struct vcs_fence_job *job)
 	return wanted;
 }
 
-static void job_log_result(struct vcs_fence_job *job, enum vcs_fence_result result,
-			   const char *text)
+static void log_fence_job_result(struct vcs_fence_job *job, enum vcs_fence_result result,
+				 const char *text)
 {
 	struct vcs_cluster *cluster = job->cluster;
 
@@ -66,8 +66,8 @@ static void job_log_result(struct vcs_fence_job *job, enum vcs_fence_result resu
 			vcs_fence_result_str(result), text);
 }
 
-static void job_record_result(struct vcs_fence_job *job, enum vcs_fence_result result,
-			      const char *text)
+static void fence_job_set_result(struct vcs_fence_job *job, enum vcs_fence_result result,
+				 const char *text)
 {
 	struct vcs_cluster *cluster = job->cluster;
 
@@ -83,7 +83,7 @@ static void job_record_result(struct vcs_fence_job *job, enum vcs_fence_result r
 	trace_vcs_fence(cluster->name, job->nodeid, job->incarnation,
 			vcs_fence_result_str(result), cluster->local_nodeid,
 			text);
-	job_log_result(job, result, text);
+	log_fence_job_result(job, result, text);
 }
 
 /* Stop accepting replies from the fence method. Returns true if a reply has already arrived. */
@@ -119,9 +119,9 @@ static void job_end_method_call(struct vcs_fence_job *job, const char *reason)
 	if (!job_method_has_replied(job))
 		method->cancel(&job->request);
 	if (job_stop_accepting_replies(job))
-		job_record_result(job, job->reply, job->reply_text);
+		fence_job_set_result(job, job->reply, job->reply_text);
 	else
-		job_record_result(job, VCS_FENCE_UNKNOWN, reason);
+		fence_job_set_result(job, VCS_FENCE_UNKNOWN, reason);
 	job->method = NULL;
 	vcs_fence_method_put(method);
 }
@@ -224,7 +224,7 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	 */
 	method = vcs_fence_method_get(job->method_name, false);
 	if (!method) {
-		job_record_result(job, VCS_FENCE_UNKNOWN, "unknown fence method");
+		fence_job_set_result(job, VCS_FENCE_UNKNOWN, "unknown fence method");
 		return false;
 	}
 	if (job_postpone_for_fence_delay(job, method)) {
@@ -243,9 +243,9 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	if (err) {
 		job_stop_accepting_replies(job);
 		vcs_fence_method_put(method);
-		job_record_result(job, VCS_FENCE_UNKNOWN,
-				  err == -ESRCH ? "no fence daemon is running" :
-						  "the fence method rejected the request");
+		fence_job_set_result(job, VCS_FENCE_UNKNOWN,
+				     err == -ESRCH ? "no fence daemon is running" :
+						     "the fence method rejected the request");
 		return false;
 	}
 	job->method = method;

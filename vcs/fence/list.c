@@ -9,14 +9,14 @@
 	for ((entry) = (list)->entries;					\
 	     (entry) < (list)->entries + (list)->nr; (entry)++)
 
-static bool entry_is_fenced(const struct vcs_fence_entry *entry)
+static bool fence_entry_is_fenced(const struct vcs_fence_entry *entry)
 {
 	return entry->state == VCS_FENCE_FENCED;
 }
 
 bool vcs_fence_entry_is_complete(const struct vcs_fence_entry *entry, bool storage_ok)
 {
-	return entry->storage_fenced ? storage_ok : entry_is_fenced(entry);
+	return entry->storage_fenced ? storage_ok : fence_entry_is_fenced(entry);
 }
 
 struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
@@ -112,8 +112,8 @@ vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 	return m && m->nodeid != entry->actor ? m : NULL;
 }
 
-static void entry_prepare_next_attempt(const struct vcs_fence_list *list,
-				       struct vcs_fence_entry *entry)
+static void fence_entry_prepare_next_attempt(const struct vcs_fence_list *list,
+					     struct vcs_fence_entry *entry)
 {
 	const struct vcs_member *m = next_member_able_to_fence(list, entry, entry->last_actor);
 
@@ -125,11 +125,11 @@ static void entry_prepare_next_attempt(const struct vcs_fence_list *list,
 	entry->changed = true;
 }
 
-static void entry_move_to_next_actor(const struct vcs_fence_list *list,
-				     struct vcs_fence_entry *entry)
+static void fence_entry_move_to_next_actor(const struct vcs_fence_list *list,
+					   struct vcs_fence_entry *entry)
 {
 	entry->last_actor = entry->actor;
-	entry_prepare_next_attempt(list, entry);
+	fence_entry_prepare_next_attempt(list, entry);
 }
 
 /* Reindex list->capable, the bitmap of members that can fence, for the new view. */
@@ -155,12 +155,12 @@ void vcs_fence_list_apply_view(struct vcs_fence_list *list, const struct vcs_vie
 	remap_can_fence_bitmap(list, view);
 	list->view = view;
 	for_each_entry(entry, list)
-		if (!entry_is_fenced(entry) && entry->actor &&
+		if (!fence_entry_is_fenced(entry) && entry->actor &&
 		    !incarnation_is_member(list, entry->actor, entry->actor_incarnation))
-			entry_move_to_next_actor(list, entry);
+			fence_entry_move_to_next_actor(list, entry);
 }
 
-static void entry_remove(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
+static void fence_entry_remove(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
 {
 	size_t nr_after = list->entries + list->nr - (entry + 1);
 
@@ -180,7 +180,7 @@ static struct vcs_fence_entry *oldest_powered_off_entry(struct vcs_fence_list *l
 }
 
 /* Insert a zeroed entry, sorted by @order. Returns NULL if the list overflows. */
-static struct vcs_fence_entry *entry_insert(struct vcs_fence_list *list, u64 order)
+static struct vcs_fence_entry *fence_entry_insert(struct vcs_fence_list *list, u64 order)
 {
 	struct vcs_fence_entry *entry;
 
@@ -190,7 +190,7 @@ static struct vcs_fence_entry *entry_insert(struct vcs_fence_list *list, u64 ord
 			list->overflow = true;
 			return NULL;
 		}
-		entry_remove(list, entry);
+		fence_entry_remove(list, entry);
 	}
 	entry = list->entries + list->nr;
 	while (entry > list->entries && entry[-1].order > order) {
@@ -212,13 +212,13 @@ struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 	entry = vcs_fence_list_find(list, nodeid, incarnation);
 	if (entry)
 		return entry;
-	entry = entry_insert(list, order);
+	entry = fence_entry_insert(list, order);
 	if (!entry)
 		return NULL;
 	entry->nodeid = nodeid;
 	entry->incarnation = incarnation;
 	strscpy(entry->reason, reason, sizeof(entry->reason));
-	entry_prepare_next_attempt(list, entry);
+	fence_entry_prepare_next_attempt(list, entry);
 	return entry;
 }
 
@@ -231,22 +231,22 @@ void vcs_fence_list_set_can_fence(struct vcs_fence_list *list, u32 nodeid, bool 
 		return;
 	__assign_bit(m - list->view->members, list->capable, capable);
 	for_each_entry(entry, list) {
-		if (entry_is_fenced(entry))
+		if (fence_entry_is_fenced(entry))
 			continue;
 		if (capable && !entry->actor)
-			entry_prepare_next_attempt(list, entry);
+			fence_entry_prepare_next_attempt(list, entry);
 		else if (!capable && entry->actor == nodeid)
-			entry_move_to_next_actor(list, entry);
+			fence_entry_move_to_next_actor(list, entry);
 	}
 }
 
-static struct vcs_fence_entry *find_entry_by_attempt(struct vcs_fence_list *list,
+static struct vcs_fence_entry *find_fence_by_attempt(struct vcs_fence_list *list,
 						     u32 nodeid, u64 incarnation, u32 attempt)
 {
 	struct vcs_fence_entry *entry;
 
 	entry = vcs_fence_list_find(list, nodeid, incarnation);
-	if (!entry || entry_is_fenced(entry) || entry->attempt != attempt)
+	if (!entry || fence_entry_is_fenced(entry) || entry->attempt != attempt)
 		return NULL;
 	return entry;
 }
@@ -256,7 +256,7 @@ bool vcs_fence_list_begin_attempt(struct vcs_fence_list *list, u32 nodeid,
 {
 	struct vcs_fence_entry *entry;
 
-	entry = find_entry_by_attempt(list, nodeid, incarnation, attempt);
+	entry = find_fence_by_attempt(list, nodeid, incarnation, attempt);
 	if (!entry || entry->actor != from)
 		return false;
 	entry->changed |= entry->state != VCS_FENCE_CLAIMED;
@@ -270,15 +270,15 @@ bool vcs_fence_list_fail_attempt(struct vcs_fence_list *list, u32 nodeid,
 {
 	struct vcs_fence_entry *entry;
 
-	entry = find_entry_by_attempt(list, nodeid, incarnation, attempt);
+	entry = find_fence_by_attempt(list, nodeid, incarnation, attempt);
 	if (!entry)
 		return false;
 	entry->failures++;
-	entry_move_to_next_actor(list, entry);
+	fence_entry_move_to_next_actor(list, entry);
 	return true;
 }
 
-static void entry_set_fenced(struct vcs_fence_entry *entry, const char *method)
+static void fence_entry_set_fenced(struct vcs_fence_entry *entry, const char *method)
 {
 	entry->state = VCS_FENCE_FENCED;
 	entry->storage_fenced = false;
@@ -300,7 +300,7 @@ u32 vcs_fence_list_mark_fenced(struct vcs_fence_list *list, u32 nodeid,
 		    vcs_fence_entry_is_complete(entry, false) ||
 		    entry->order > target->order)
 			continue;
-		entry_set_fenced(entry, method);
+		fence_entry_set_fenced(entry, method);
 		nr++;
 	}
 	return nr;
@@ -318,10 +318,10 @@ bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 	if (target->storage_fenced)
 		return vcs_fence_list_fail_attempt(list, nodeid, incarnation, attempt);
 	for_each_entry(entry, list) {
-		if (entry->nodeid != nodeid || entry_is_fenced(entry) ||
+		if (entry->nodeid != nodeid || fence_entry_is_fenced(entry) ||
 		    entry->order > target->order)
 			continue;
-		entry_set_fenced(entry, method);
+		fence_entry_set_fenced(entry, method);
 		entry->storage_fenced = true;
 		changed = true;
 	}
@@ -330,7 +330,7 @@ bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 
 void vcs_fence_list_require_power_off(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
 {
-	entry_prepare_next_attempt(list, entry);
+	fence_entry_prepare_next_attempt(list, entry);
 }
 
 void vcs_fence_list_mark_node_fenced(struct vcs_fence_list *list, u32 nodeid,
@@ -342,7 +342,7 @@ void vcs_fence_list_mark_node_fenced(struct vcs_fence_list *list, u32 nodeid,
 		if (entry->nodeid == nodeid &&
 		    !vcs_fence_entry_is_complete(entry, false) &&
 		    (!except || entry->incarnation != except))
-			entry_set_fenced(entry, method);
+			fence_entry_set_fenced(entry, method);
 }
 
 bool vcs_fence_list_import_entry(struct vcs_fence_list *list, const struct vcs_fence_entry *from)
@@ -353,9 +353,9 @@ bool vcs_fence_list_import_entry(struct vcs_fence_list *list, const struct vcs_f
 	entry = vcs_fence_list_find(list, from->nodeid, from->incarnation);
 	if (entry) {
 		local = entry->local;
-		entry_remove(list, entry);
+		fence_entry_remove(list, entry);
 	}
-	entry = entry_insert(list, from->order);
+	entry = fence_entry_insert(list, from->order);
 	if (!entry)
 		return false;
 	*entry = *from;
@@ -372,7 +372,7 @@ void vcs_fence_list_trim_history(struct vcs_fence_list *list)
 	for_each_entry(entry, list)
 		nr_complete += vcs_fence_entry_is_complete(entry, false);
 	for (; nr_complete > VCS_FENCE_HISTORY; nr_complete--)
-		entry_remove(list, oldest_powered_off_entry(list));
+		fence_entry_remove(list, oldest_powered_off_entry(list));
 }
 
 struct vcs_fence_entry *

@@ -136,7 +136,7 @@ static void prequorum_record_result_locked(struct vcs_fence_job *job)
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
 			"{node %u} %s: %s", cluster->local_nodeid,
 			vcs_fence_result_text(pq->reply), job->text);
-	vcs_event_post_fence(cluster, job->nodeid, job->incarnation,
+	vcs_post_fence_event(cluster, job->nodeid, job->incarnation,
 			     pq->reply == VCS_FENCE_SUCCESS ?
 			     VCS_FENCE_FENCED : VCS_FENCE_PENDING,
 			     cluster->local_nodeid, job->text);
@@ -326,8 +326,8 @@ void vcs_prequorum_cancel_obsolete_locked(struct vcs_fencing *fencing)
  * Return the pre-quorum fence slot for @incarnation. If there is none, recycle the least recently
  * used slot that has no running job or pending reply. Returns NULL if all slots are busy.
  */
-static struct vcs_prequorum *prequorum_find_or_recycle_slot(struct vcs_fencing *fencing, u32 nodeid,
-							    u64 incarnation)
+static struct vcs_prequorum *prequorum_fence_find_or_alloc(struct vcs_fencing *fencing, u32 nodeid,
+							   u64 incarnation)
 {
 	struct vcs_prequorum *pq, *oldest = NULL;
 
@@ -374,7 +374,7 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 				  u64 cookie, u32 delay_ms)
 {
 	struct vcs_fencing *fencing = cluster->fences;
-	struct vcs_prequorum *pq = prequorum_find_or_recycle_slot(fencing, nodeid, incarnation);
+	struct vcs_prequorum *pq = prequorum_fence_find_or_alloc(fencing, nodeid, incarnation);
 
 	if (!pq)
 		return -EAGAIN;

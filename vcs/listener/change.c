@@ -32,8 +32,8 @@ static const struct vcs_slot *find_member_slot(const struct vcs_group *group,
 	return NULL;
 }
 
-void vcs_change_fill_from_group(struct vcs_change_buf *buf, const struct vcs_group *group,
-				const struct vcs_view *view, const struct vcs_hostnames *hostnames)
+void vcs_build_membership_change(struct vcs_change_buf *buf, const struct vcs_group *group,
+				 const struct vcs_view *view, const struct vcs_hostnames *hostnames)
 {
 	struct vcs_group_member *next = buf->entries;
 	struct vcs_change *change = &buf->change;

@@ -16,7 +16,8 @@ struct vcs_change_buf {
  * Fill @buf with the changes since @group last finished a recovery. @view must contain all members
  * of @group.
  */
-void vcs_change_fill_from_group(struct vcs_change_buf *buf, const struct vcs_group *group,
-				const struct vcs_view *view, const struct vcs_hostnames *hostnames);
+void vcs_build_membership_change(struct vcs_change_buf *buf, const struct vcs_group *group,
+				 const struct vcs_view *view,
+				 const struct vcs_hostnames *hostnames);
 
 #endif /* _VCS_LISTENER_CHANGE_H */

@@ -285,7 +285,7 @@ static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 					msg->listener, &group);
 	switch (msg->type) {
 	case VCS_MSG_GROUP_JOIN:
-		vcs_hostname_record(&cluster->listeners->hostnames, nodeid, msg->hostname);
+		vcs_hostname_store(&cluster->listeners->hostnames, nodeid, msg->hostname);
 		receive_joins_locked(cluster, from, &msg->bytes);
 		clear_own_batch_in_flight_locked(cluster, nodeid,
 						 &cluster->listeners->joins_generation);
@@ -296,7 +296,7 @@ static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 						 &cluster->listeners->leaves_generation);
 		break;
 	case VCS_MSG_GROUP_STEPS:
-		vcs_hostname_record(&cluster->listeners->hostnames, nodeid, msg->hostname);
+		vcs_hostname_store(&cluster->listeners->hostnames, nodeid, msg->hostname);
 		receive_progress_reports_locked(cluster, from, &msg->bytes);
 		clear_own_batch_in_flight_locked(cluster, nodeid,
 						 &cluster->listeners->steps_generation);
@@ -309,7 +309,7 @@ static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 		break;
 	case VCS_MSG_GROUP_MESSAGE:
 		if (member)
-			err = vcs_group_message_receive_locked(cluster, from, group, msg);
+			err = vcs_receive_group_msg_locked(cluster, from, group, msg);
 		break;
 	case VCS_MSG_GROUP_READ:
 		if (member)
@@ -512,7 +512,7 @@ static noinline int send_nr_msgs_read_locked(struct vcs_cluster *cluster, u32 li
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-static bool batch_append(struct group_batch *batch, const void *data, size_t len)
+static bool group_batch_append(struct group_batch *batch, const void *data, size_t len)
 {
 	if (batch->len + len > sizeof(batch->data))
 		return false;
@@ -532,7 +532,7 @@ static bool batch_add_join(struct group_batch *joins, const char *name,
 	};
 
 	memcpy(wire.name, name, wire.name_len);
-	return batch_append(joins, &wire, offsetof(typeof(wire), name) + wire.name_len);
+	return group_batch_append(joins, &wire, offsetof(typeof(wire), name) + wire.name_len);
 }
 
 static bool batch_add_leave(struct group_batch *leaves, u32 listener, bool withdrawn)
@@ -542,7 +542,7 @@ static bool batch_add_leave(struct group_batch *leaves, u32 listener, bool withd
 		.withdrawn = withdrawn,
 	};
 
-	return batch_append(leaves, &wire, sizeof(wire));
+	return group_batch_append(leaves, &wire, sizeof(wire));
 }
 
 static bool batch_add_progress_report(struct group_batch *steps, u64 seq, enum vcs_slot_step step)
@@ -552,7 +552,7 @@ static bool batch_add_progress_report(struct group_batch *steps, u64 seq, enum v
 		.step = step,
 	};
 
-	return batch_append(steps, &wire, sizeof(wire));
+	return group_batch_append(steps, &wire, sizeof(wire));
 }
 
 static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_type type,

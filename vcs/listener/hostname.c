@@ -26,7 +26,7 @@ static int hostname_find(const struct vcs_hostnames *hostnames, u32 nodeid)
 	return -1;
 }
 
-void vcs_hostname_record(struct vcs_hostnames *hostnames, u32 nodeid, const char *name)
+void vcs_hostname_store(struct vcs_hostnames *hostnames, u32 nodeid, const char *name)
 {
 	int i = hostname_find(hostnames, nodeid);
 

@@ -19,7 +19,7 @@ struct vcs_hostnames {
 
 /* Copy the name of the local host, without its domain, to @name. */
 void vcs_hostname_get_local(char *name, size_t size);
-void vcs_hostname_record(struct vcs_hostnames *hostnames, u32 nodeid, const char *name);
+void vcs_hostname_store(struct vcs_hostnames *hostnames, u32 nodeid, const char *name);
 /* Return the host name of node @nodeid, or "" if it is unknown. */
 const char *vcs_hostname_lookup(const struct vcs_hostnames *hostnames, u32 nodeid);
 

@@ -25,10 +25,10 @@ struct vcs_group_message *vcs_inbox_peek_locked(const struct vcs_listener_state 
 u64 vcs_messages_nr_read_locked(const struct vcs_listener_state *st,
 				const struct vcs_group *group);
 /* Queue a received message for the local member of @group. On -ENOMEM, nothing is changed. */
-int vcs_group_message_receive_locked(struct vcs_cluster *cluster,
-				     const struct vcs_member *from,
-				     struct vcs_group *group,
-				     const struct vcs_msg *msg);
+int vcs_receive_group_msg_locked(struct vcs_cluster *cluster,
+				 const struct vcs_member *from,
+				 struct vcs_group *group,
+				 const struct vcs_msg *msg);
 void vcs_inbox_purge_locked(struct vcs_listener_state *st);
 /*
  * Empty the inbox, except for messages whose delivery is deferred until the recovery finishes. If

@@ -540,8 +540,8 @@ static void listener_queue_start_locked(struct vcs_listener_state *st)
 	const struct vcs_group *group;
 
 	group = vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
-	vcs_change_fill_from_group(st->change, group, vcs_current_view_locked(cluster),
-				   &cluster->listeners->hostnames);
+	vcs_build_membership_change(st->change, group, vcs_current_view_locked(cluster),
+				    &cluster->listeners->hostnames);
 	st->recovery_seq = group->recovery_seq;
 	vcs_messages_drop_stale_locked(st, group);
 	vcs_listener_set_phase_locked(st, VCS_PHASE_STARTING);

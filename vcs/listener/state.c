@@ -172,7 +172,7 @@ static void fill_outbox_stall_info_locked(const struct vcs_listener_state *st,
 		strscpy(info->waiting_for, "messages", sizeof(info->waiting_for));
 }
 
-void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
+void vcs_fill_listener_info_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info)
 {
 	lockdep_assert_held(&st->cluster->lock);
@@ -190,7 +190,7 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 void vcs_listener_post_event_locked(struct vcs_listener_state *st)
 {
 	if (st->cluster->state != VCS_CLUSTER_LEFT)
-		vcs_event_post_listener_phase(st->cluster, st->name, st->level, st->phase,
+		vcs_post_listener_phase_event(st->cluster, st->name, st->level, st->phase,
 					      st->recovery_seq, listener_wait_reason(st));
 }
 

@@ -171,7 +171,7 @@ void vcs_listener_detach_locked(struct vcs_listener_state *st);
 void vcs_listener_queue_ended_cb_locked(struct vcs_listener_state *st, int error);
 /* Reject a listener that has never started: log the reason, detach it, and queue its ended(). */
 void vcs_listener_reject_locked(struct vcs_listener_state *st, int error);
-void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
+void vcs_fill_listener_info_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info);
 /* Post a netlink event that reports the listener's phase and what the listener is waiting for. */
 void vcs_listener_post_event_locked(struct vcs_listener_state *st);

@@ -629,7 +629,7 @@ static enum vcs_listener_cb user_next_pending_cb_locked(const struct vcs_user *u
 	return VCS_LISTENER_CB_NONE;
 }
 
-static void user_save_start_members_locked(struct vcs_user *user)
+static void user_save_membership_locked(struct vcs_user *user)
 {
 	const struct vcs_change *change = user->change;
 	struct vcs_user_last_start *last_start = &user->last_start;
@@ -671,7 +671,7 @@ static int user_fetch_callback_locked(struct vcs_user *user,
 	user->number = call.number;
 	if (call.call == VCS_LISTENER_CB_START) {
 		user->client_state = CLIENT_STARTED;
-		user_save_start_members_locked(user);
+		user_save_membership_locked(user);
 	}
 	return 0;
 }

@@ -98,7 +98,7 @@ struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char 
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_get_active_or_ended);
 
-void vcs_ended_list_clear(struct vcs_net *vn)
+void vcs_clear_ended_clusters(struct vcs_net *vn)
 {
 	struct vcs_cluster *cluster, *next;
 
@@ -107,7 +107,7 @@ void vcs_ended_list_clear(struct vcs_net *vn)
 		vcs_del_ended_cluster_locked(vn, cluster);
 	mutex_unlock(&vn->lock);
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_ended_list_clear);
+EXPORT_SYMBOL_IF_KUNIT(vcs_clear_ended_clusters);
 
 bool vcs_reboot_blocker_add(struct vcs_cluster *cluster)
 {
@@ -529,6 +529,6 @@ void vcs_clusters_net_exit(struct vcs_net *vn)
 	}
 	/* A leave_work may still be using @vn after unregistering its cluster, so wait for it. */
 	wait_var_event(&vn->leaving, !atomic_read(&vn->leaving));
-	vcs_ended_list_clear(vn);
+	vcs_clear_ended_clusters(vn);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_clusters_net_exit);

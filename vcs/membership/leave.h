@@ -10,7 +10,7 @@ struct vcs_cluster *vcs_find_ended_cluster_locked(struct vcs_net *vn, const char
 void vcs_del_ended_cluster_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
 /* Like vcs_cluster_get(), but also finds a cluster that this node has left. */
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
-void vcs_ended_list_clear(struct vcs_net *vn);
+void vcs_clear_ended_clusters(struct vcs_net *vn);
 
 /*
  * Makes a reboot wait for the teardown of @cluster; see vcs_wait_for_reboot_blockers(). Returns

@@ -70,7 +70,7 @@ static void notify_members_joined_locked(struct vcs_cluster *cluster,
 		vcs_log(cluster, VCS_LOG_MEMBER_JOINED, m->nodeid,
 			m->incarnation, "%s", m->flags & VCS_MEMBER_PREV_FENCED ?
 			"joined; previous incarnations need no fencing" : "joined");
-		vcs_event_post_member(cluster, VCS_EVENT_NODE_JOINED, m->nodeid,
+		vcs_post_member_event(cluster, VCS_EVENT_NODE_JOINED, m->nodeid,
 				      m->incarnation, "");
 	}
 }
@@ -90,7 +90,7 @@ static void notify_members_departed_locked(struct vcs_cluster *cluster,
 					 VCS_LOG_MEMBER_FAILED,
 			d->nodeid, d->incarnation, "%s",
 			vcs_leave_reason_text(d->reason));
-		vcs_event_post_member(cluster, clean ? VCS_EVENT_NODE_LEFT :
+		vcs_post_member_event(cluster, clean ? VCS_EVENT_NODE_LEFT :
 						       VCS_EVENT_NODE_FAILED,
 				      d->nodeid, d->incarnation, reason);
 	}
@@ -138,7 +138,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 	log_view_locked(cluster, new);
 	notify_members_departed_locked(cluster, update);
 	notify_members_joined_locked(cluster, old, new);
-	vcs_event_post_view(cluster, new);
+	vcs_post_view_event(cluster, new);
 
 	vcs_outbox_apply_view_locked(cluster);
 	vcs_listeners_cancel_starts_locked(cluster);
@@ -344,7 +344,7 @@ static void set_suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 	__assign_bit(index, cluster->suspects, suspect);
 	vcs_log(cluster, VCS_LOG_SUSPECT, nodeid, m->incarnation, "%s: %s",
 		suspect ? "suspected" : "no longer suspected", reason);
-	vcs_event_post_suspect(cluster, nodeid, m->incarnation, suspect, reason);
+	vcs_post_suspect_event(cluster, nodeid, m->incarnation, suspect, reason);
 	vcs_schedule_sysfs_sync(cluster);
 	if (!suspect)
 		vcs_prequorum_mark_node_alive_locked(cluster, nodeid, m->incarnation);

@@ -37,7 +37,7 @@ void vcs_cluster_set_state_locked(struct vcs_cluster *cluster,
 		strscpy(cluster->state_reason, reason ? reason : "",
 			sizeof(cluster->state_reason));
 	log_cluster_state_locked(cluster);
-	vcs_event_post_cluster_state(cluster);
+	vcs_post_cluster_state_event(cluster);
 	vcs_schedule_sysfs_sync(cluster);
 }
 
@@ -72,7 +72,7 @@ static void update_quorate_locked(struct vcs_cluster *cluster)
 		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0, "%s%s%s",
 			quorate ? "quorate" : "not quorate",
 			*reason ? ": " : "", reason);
-		vcs_event_post_quorum(cluster, reason);
+		vcs_post_quorum_event(cluster, reason);
 		vcs_schedule_sysfs_sync(cluster);
 	}
 	vcs_subsys_notify_change_locked(cluster);
