@@ -86,7 +86,8 @@ $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodel
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_nodes_off override_verify_single_node_join next_kernel_without_modules
 $(unit)/vcsctl/patched_dlm_test: mocked += geteuid glob uname
-$(unit)/vcsctl/quorum_test: mocked += change_begin change_find_node change_apply change_end \
+$(unit)/vcsctl/quorum_test: mocked += nodelist_change_begin resolve_node_or_exit \
+	nodelist_change_apply nodelist_change_end \
 	get_node_label node_name override_verify_nodes_off vcsctl_is_quorate vcsctl_dump \
 	vcsctl_pending_fences vcsctl_get_member vcsctl_begin_request vcsctl_put_string \
 	vcsctl_put_incarnation vcs_client_put_u32 vcs_client_call

@@ -70,7 +70,7 @@ static const struct bootstrap_node *find_node_missing_from_list(const struct boo
 	return NULL;
 }
 
-static bool record_parse(FILE *file, struct record *record)
+static bool bootstrap_record_parse(FILE *file, struct record *record)
 {
 	char line[NODE_LINE_MAX], address[INET6_ADDRSTRLEN];
 	uint32_t nodeid;
@@ -89,7 +89,7 @@ static bool record_parse(FILE *file, struct record *record)
 }
 
 /* Returns false if the file is damaged or unreadable. A missing file gives an empty record. */
-static bool record_read(const char *cluster, struct record *record)
+static bool bootstrap_record_read(const char *cluster, struct record *record)
 {
 	char path[PATH_MAX];
 	FILE *file;
@@ -100,12 +100,12 @@ static bool record_read(const char *cluster, struct record *record)
 	file = fopen(path, "re");
 	if (!file)
 		return errno == ENOENT;
-	valid = record_parse(file, record);
+	valid = bootstrap_record_parse(file, record);
 	fclose(file);
 	return valid;
 }
 
-static bool record_write(const char *cluster, const struct bootstrap_nodes *list)
+static bool bootstrap_record_write(const char *cluster, const struct bootstrap_nodes *list)
 {
 	char path[PATH_MAX], boot_id[BOOT_ID_MAX];
 	char text[BOOT_ID_MAX + VCS_NODELIST_MAX_NODES * NODE_LINE_MAX];
@@ -127,7 +127,8 @@ bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *
 	bool written;
 	int dir;
 
-	if (record_read(cluster, &record) && !find_node_missing_from_list(&record.list, list))
+	if (bootstrap_record_read(cluster, &record) &&
+	    !find_node_missing_from_list(&record.list, list))
 		return true;
 	mkdir(BOOTSTRAP_RECORD_DIR, 0755);
 	dir = open(BOOTSTRAP_RECORD_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -137,7 +138,7 @@ bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *
 	 * vcsctl and the threads of vcs-dlmd may write the record concurrently, through the same
 	 * temporary file, so lock the directory.
 	 */
-	written = !flock(dir, LOCK_EX) && record_write(cluster, list);
+	written = !flock(dir, LOCK_EX) && bootstrap_record_write(cluster, list);
 	close(dir);
 	return written;
 }
@@ -148,7 +149,8 @@ bool bootstrap_record_predates_boot(const char *cluster, const struct bootstrap_
 	struct record record;
 
 	file_read_line(boot_id, sizeof(boot_id), BOOT_ID_PATH);
-	return record_read(cluster, &record) && !find_node_missing_from_list(&record.list, list) &&
+	return bootstrap_record_read(cluster, &record) &&
+	       !find_node_missing_from_list(&record.list, list) &&
 	       strcmp(record.boot_id, boot_id);
 }
 
@@ -159,7 +161,7 @@ enum bootstrap_result bootstrap_record_check(const char *cluster,
 	const struct bootstrap_node *missing;
 	struct record record;
 
-	if (!record_read(cluster, &record))
+	if (!bootstrap_record_read(cluster, &record))
 		return BOOTSTRAP_RECORD_DAMAGED;
 	missing = find_node_missing_from_list(list, &record.list);
 	if (!missing)

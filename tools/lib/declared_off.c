@@ -13,7 +13,7 @@
 #include "record_dirs.h"
 
 /* Returns the path of a node's record, in a static buffer. */
-static const char *format_record_path(const char *directory, const char *cluster, uint32_t nodeid)
+static const char *declared_off_path(const char *directory, const char *cluster, uint32_t nodeid)
 {
 	static char path[PATH_MAX];
 
@@ -28,7 +28,7 @@ bool declared_off_add(const char *cluster, uint32_t nodeid)
 
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
 		mkdir(record_dirs[i], 0755);
-		saved |= file_write_synced(format_record_path(record_dirs[i], cluster, nodeid),
+		saved |= file_write_synced(declared_off_path(record_dirs[i], cluster, nodeid),
 					   0644, "", 0);
 	}
 	return saved;
@@ -39,7 +39,7 @@ void declared_off_remove_record(const char *cluster, uint32_t nodeid)
 	size_t i;
 
 	for (i = 0; i < NR_RECORD_DIRS; i++)
-		unlink(format_record_path(record_dirs[i], cluster, nodeid));
+		unlink(declared_off_path(record_dirs[i], cluster, nodeid));
 }
 
 bool declared_off_is_recorded(const char *cluster, uint32_t nodeid)
@@ -47,7 +47,7 @@ bool declared_off_is_recorded(const char *cluster, uint32_t nodeid)
 	size_t i;
 
 	for (i = 0; i < NR_RECORD_DIRS; i++)
-		if (!access(format_record_path(record_dirs[i], cluster, nodeid), F_OK))
+		if (!access(declared_off_path(record_dirs[i], cluster, nodeid), F_OK))
 			return true;
 	return false;
 }

@@ -6,7 +6,7 @@
 
 _Static_assert(sizeof(struct heartbeat_block) == DISK_ALIGN, "the next block is the disk marker");
 
-static bool slot_is_used(const struct heartbeat_slot *slot)
+static bool heartbeat_slot_is_used(const struct heartbeat_slot *slot)
 {
 	return be32toh(slot->magic) == HEARTBEAT_MAGIC;
 }
@@ -16,7 +16,7 @@ bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint
 	struct heartbeat_slot *own = NULL, *unused = NULL, *slot;
 
 	for (slot = block->slots; slot < block->slots + HEARTBEAT_SLOTS; slot++) {
-		if (slot_is_used(slot)) {
+		if (heartbeat_slot_is_used(slot)) {
 			if (be32toh(slot->nodeid) == nodeid)
 				own = slot;
 		} else if (slot->magic || slot->nodeid || slot->random) {
@@ -36,7 +36,7 @@ uint32_t heartbeat_slot_changed_by(const struct heartbeat_block *before,
 {
 	const struct heartbeat_slot *slot = &after->slots[index];
 
-	if (!slot_is_used(slot) || !memcmp(slot, &before->slots[index], sizeof(*slot)))
+	if (!heartbeat_slot_is_used(slot) || !memcmp(slot, &before->slots[index], sizeof(*slot)))
 		return 0;
 	return be32toh(slot->nodeid);
 }

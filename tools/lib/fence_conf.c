@@ -711,7 +711,7 @@ bool path_is_writable_only_by_root(const char *path, char *reason, size_t len)
 }
 
 /* Returns true if an option value begins with the path of a regular file, and sets @path. */
-static bool option_value_get_file_path(const char *value, char *path)
+static bool extract_file_path_from_option(const char *value, char *path)
 {
 	struct stat st;
 
@@ -729,7 +729,7 @@ bool device_files_writable_only_by_root(const struct device *device, char *reaso
 	if (!path_is_writable_only_by_root(device->agent, reason, len))
 		return false;
 	for (i = 0; i < device->nr_options; i++)
-		if (option_value_get_file_path(device->options[i].value, path) &&
+		if (extract_file_path_from_option(device->options[i].value, path) &&
 		    !path_is_writable_only_by_root(path, reason, len))
 			return false;
 	return true;

@@ -36,8 +36,8 @@ struct unsaved_record {
 
 static struct unsaved_record *unsaved_records;
 
-static void format_record_path(char *path, const char *directory, const char *cluster,
-			       uint32_t nodeid, const struct device *device)
+static void format_distrust_path(char *path, const char *directory, const char *cluster,
+				 uint32_t nodeid, const struct device *device)
 {
 	snprintf(path, PATH_LEN, "%s/%s.%u.%016" PRIx64 ".distrusted", directory, cluster, nodeid,
 		 device_address_digest(device));
@@ -55,22 +55,22 @@ static void format_clearance_path(char *path, const char *directory, const char 
  * Looks up the in-memory distrust record of @device. Returns the address of the list pointer that
  * points to the record. If there is no record, that list pointer is NULL.
  */
-static struct unsaved_record **find_in_memory_record(const char *cluster, uint32_t nodeid,
-						     const struct device *device)
+static struct unsaved_record **distrust_find_in_memory(const char *cluster, uint32_t nodeid,
+						       const struct device *device)
 {
 	struct unsaved_record **link = &unsaved_records;
 	char path[PATH_LEN];
 
-	format_record_path(path, record_dirs[0], cluster, nodeid, device);
+	format_distrust_path(path, record_dirs[0], cluster, nodeid, device);
 	while (*link && strcmp((*link)->path, path))
 		link = &(*link)->next;
 	return link;
 }
 
-static void remove_in_memory_record(const char *cluster, uint32_t nodeid,
-				    const struct device *device)
+static void distrust_remove_from_memory(const char *cluster, uint32_t nodeid,
+					const struct device *device)
 {
-	struct unsaved_record **link = find_in_memory_record(cluster, nodeid, device),
+	struct unsaved_record **link = distrust_find_in_memory(cluster, nodeid, device),
 			      *unsaved = *link;
 
 	if (unsaved) {
@@ -81,8 +81,8 @@ static void remove_in_memory_record(const char *cluster, uint32_t nodeid,
 
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	const struct unsaved_record *unsaved = *find_in_memory_record(cluster ?: "*", nodeid,
-								      device);
+	const struct unsaved_record *unsaved = *distrust_find_in_memory(cluster ?: "*", nodeid,
+									device);
 	static char incarnation[DISTRUST_INCARNATION_SIZE];
 	char path[PATH_LEN];
 	ssize_t len = -1;
@@ -92,7 +92,7 @@ const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct d
 	if (unsaved)
 		return unsaved->incarnation;
 	for (i = 0; i < NR_RECORD_DIRS && len < 0; i++) {
-		format_record_path(path, record_dirs[i], cluster ?: "*", nodeid, device);
+		format_distrust_path(path, record_dirs[i], cluster ?: "*", nodeid, device);
 		if (cluster) {
 			len = readlink(path, incarnation, sizeof(incarnation) - 1);
 		} else if (!glob(path, 0, NULL, &found)) {
@@ -132,10 +132,10 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 	bool saved = false;
 	size_t i;
 
-	remove_in_memory_record(cluster, nodeid, device);
+	distrust_remove_from_memory(cluster, nodeid, device);
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
 		mkdir(record_dirs[i], 0755);
-		format_record_path(path, record_dirs[i], cluster, nodeid, device);
+		format_distrust_path(path, record_dirs[i], cluster, nodeid, device);
 		unlink(path);
 		if (symlink(incarnation, path)) {
 			log_text(LOG_ERR, "cannot create %s: %m", path);
@@ -150,7 +150,7 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 	unsaved = malloc(sizeof(*unsaved));
 	if (!unsaved)
 		err(1, "cannot record a distrusted fence device");
-	format_record_path(unsaved->path, record_dirs[0], cluster, nodeid, device);
+	format_distrust_path(unsaved->path, record_dirs[0], cluster, nodeid, device);
 	snprintf(unsaved->incarnation, sizeof(unsaved->incarnation), "%s", incarnation);
 	unsaved->next = unsaved_records;
 	unsaved_records = unsaved;
@@ -161,9 +161,9 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
 	char path[PATH_LEN];
 	size_t i;
 
-	remove_in_memory_record(cluster, nodeid, device);
+	distrust_remove_from_memory(cluster, nodeid, device);
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
-		format_record_path(path, record_dirs[i], cluster, nodeid, device);
+		format_distrust_path(path, record_dirs[i], cluster, nodeid, device);
 		unlink(path);
 	}
 }

@@ -87,7 +87,7 @@ static bool target_is_live_member(const struct target *target)
 }
 
 /* Returns an error message if the query's result shows a misconfigured device, or NULL. */
-static const char *query_misconfiguration_message(const struct query *q)
+static const char *describe_device_misconfiguration(const struct query *q)
 {
 	const struct target *target = q->target;
 	static char text[256];
@@ -105,9 +105,9 @@ static const char *query_misconfiguration_message(const struct query *q)
 	return "WRONG: reports OFF, but the node is reachable: the device controls another host";
 }
 
-static void query_report_result(struct query_batch *batch, const struct query *q)
+static void report_query_result(struct query_batch *batch, const struct query *q)
 {
-	const char *problem = query_misconfiguration_message(q);
+	const char *problem = describe_device_misconfiguration(q);
 	const struct device_status status = {
 		.target = q->target,
 		.device = q->device,
@@ -121,14 +121,14 @@ static void query_report_result(struct query_batch *batch, const struct query *q
 
 static void query_start(struct query *q);
 
-static void batch_report_results_and_start_queries(struct query_batch *batch)
+static void query_batch_advance(struct query_batch *batch)
 {
 	size_t i;
 
 	for (; batch->nr_reported < batch->nr; batch->nr_reported++) {
 		if (batch->list[batch->nr_reported].state != QUERY_DONE)
 			break;
-		query_report_result(batch, &batch->list[batch->nr_reported]);
+		report_query_result(batch, &batch->list[batch->nr_reported]);
 	}
 	for (i = batch->nr_reported; i < batch->nr; i++)
 		if (batch->list[i].state == QUERY_QUEUED &&
@@ -148,7 +148,7 @@ static void query_complete(struct query *q, const char *ok_text, const struct ag
 		if (strcmp(result->output->text, result->summary))
 			q->output = *result->output;
 	}
-	batch_report_results_and_start_queries(q->batch);
+	query_batch_advance(q->batch);
 }
 
 static bool agent_exited_with(const struct agent_result *result, int code)
@@ -208,7 +208,7 @@ static void query_start(struct query *q)
 		    q->device->timeout * 1000ULL, on_status_run_done, q);
 }
 
-static void batch_add_target(struct query_batch *batch, const struct target *target)
+static void enqueue_queries_for_target(struct query_batch *batch, const struct target *target)
 {
 	size_t i;
 
@@ -231,11 +231,11 @@ void fence_query_devices(struct target *const *targets, size_t nr, device_status
 	size_t i;
 
 	for (i = 0; i < nr; i++)
-		batch_add_target(&batch, targets[i]);
+		enqueue_queries_for_target(&batch, targets[i]);
 	for (i = 0; i < batch.nr; i++)
 		batch.list[i].batch = &batch;
 	if (batch.nr) {
-		batch_report_results_and_start_queries(&batch);
+		query_batch_advance(&batch);
 		loop_run(batch.loop);
 	}
 	loop_free(batch.loop);

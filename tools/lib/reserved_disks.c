@@ -53,7 +53,7 @@ static bool disk_list_contains_wwid(const struct walk *walk, const char *name)
 	return false;
 }
 
-static bool disk_is_in_disk_list_or_exempt(const struct walk *walk, const char *sysfs_dir)
+static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_dir)
 {
 	const char *device = strrchr(sysfs_dir, '/') + 1;
 	bool is_nvme = !strncmp(device, "nvme", 4);
@@ -98,7 +98,7 @@ static bool underlying_disks_are_cluster_disks(const struct walk *walk, const ch
 	snprintf(pattern, sizeof(pattern), "%s/slaves/*", sysfs_dir);
 	ret = glob(pattern, 0, NULL, &slaves);
 	if (ret)
-		return ret == GLOB_NOMATCH && disk_is_in_disk_list_or_exempt(walk, sysfs_dir);
+		return ret == GLOB_NOMATCH && disk_is_listed_or_exempt(walk, sysfs_dir);
 	for (i = 0, all = true; all && i < slaves.gl_pathc; i++)
 		all = underlying_disks_are_cluster_disks(walk, slaves.gl_pathv[i]);
 	globfree(&slaves);

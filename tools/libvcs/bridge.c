@@ -15,7 +15,7 @@
 
 #include "bridge.h"
 
-static struct vcsi_request *request_queue_get_free_slot(struct vcs_bridge *bridge)
+static struct vcsi_request *bridge_alloc_request(struct vcs_bridge *bridge)
 {
 	if (bridge->nr_queued == VCSI_REQUESTS_MAX) {
 		bridge->overflow = true;
@@ -68,7 +68,7 @@ static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 	if (vcsi_parse(nlh, attrs, VCS_UB_A_MAX) || !bridge->cookie ||
 	    vcsi_get_u64(attrs[VCS_UB_A_COOKIE]) != bridge->cookie)
 		return;
-	request = request_queue_get_free_slot(bridge);
+	request = bridge_alloc_request(bridge);
 	if (!request)
 		return;
 	request->cmd = ((struct genlmsghdr *)nlmsg_data(nlh))->cmd;
@@ -368,8 +368,8 @@ static int snapshot_parse_view(struct vcs_bridge *bridge, const struct nlmsghdr 
 	return snapshot_parse_members(bridge, nlh, view);
 }
 
-static int snapshot_parse_state(struct vcs_bridge *bridge, const struct nlattr *attr,
-				struct vcs_bridge_snapshot *snapshot)
+static int parse_saved_daemon_state(struct vcs_bridge *bridge, const struct nlattr *attr,
+				    struct vcs_bridge_snapshot *snapshot)
 {
 	if (!attr)
 		return 0;
@@ -406,7 +406,7 @@ static void bridge_parse_claim_reply(const struct nlmsghdr *nlh, void *arg)
 		memcpy(snapshot->machine_id, nla_data(machine), sizeof(snapshot->machine_id));
 	claim->err = snapshot_parse_view(claim->bridge, nlh, a, snapshot);
 	if (!claim->err)
-		claim->err = snapshot_parse_state(claim->bridge, a[VCS_UB_A_STATE], snapshot);
+		claim->err = parse_saved_daemon_state(claim->bridge, a[VCS_UB_A_STATE], snapshot);
 	claim->bridge->generation = snapshot->view.generation;
 }
 

@@ -205,7 +205,7 @@ int vcs_client_dump(struct vcs_client *client, vcs_message_fn fn, void *arg)
 }
 
 /* Make the event socket's error visible through vcs_client_error(). */
-static int client_copy_event_socket_error(struct vcs_client *client, int ret)
+static int client_propagate_socket_error(struct vcs_client *client, int ret)
 {
 	client->calls.error = client->events.error;
 	return ret;
@@ -220,7 +220,7 @@ int vcs_client_subscribe(struct vcs_client *client, const char *group)
 	if (!client->subscribed) {
 		ret = vcsi_open(&client->events, &vcsi_core_names);
 		if (ret) {
-			client_copy_event_socket_error(client, ret);
+			client_propagate_socket_error(client, ret);
 			vcsi_close(&client->events);
 			return ret;
 		}
@@ -229,8 +229,8 @@ int vcs_client_subscribe(struct vcs_client *client, const char *group)
 	}
 	/* Reuse the request socket's family ID: a lookup here could drop unread events. */
 	client->events.family = client->calls.family;
-	return client_copy_event_socket_error(client, vcsi_join_group(&client->events, group,
-								      client->calls.group_id));
+	return client_propagate_socket_error(client, vcsi_join_group(&client->events, group,
+								     client->calls.group_id));
 }
 
 int vcs_client_fd(const struct vcs_client *client)
@@ -258,7 +258,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
 	s->notify_fn = NULL;
 	client->dispatching = false;
 	if (ret != -EAGAIN)
-		return client_copy_event_socket_error(client, ret);
+		return client_propagate_socket_error(client, ret);
 	client->calls.error.err = 0;
 	if (s->overrun)
 		return vcsi_fail(&client->calls, ENOBUFS,

@@ -243,7 +243,7 @@ static struct nlmsghdr *socket_find_sent_msg(struct vcsi_socket *s, uint32_t seq
 }
 
 /* Store in @s->error the name of the rejected attribute, which is at @offset in the request. */
-static void error_set_attr_name(struct vcsi_socket *s, uint32_t seq, uint32_t offset)
+static void identify_rejected_attr(struct vcsi_socket *s, uint32_t seq, uint32_t offset)
 {
 	struct nlmsghdr *nlh = socket_find_sent_msg(s, seq);
 	const struct nlattr *bad = (const void *)((const char *)nlh + offset);
@@ -283,7 +283,7 @@ static void error_set_from_extack(struct vcsi_socket *s, uint32_t seq, int err, 
 	s->has_extack_msg = tlv[NLMSGERR_ATTR_MSG];
 	vcsi_fail(s, err, "%s", error_default_text(err));
 	if (tlv[NLMSGERR_ATTR_OFFS])
-		error_set_attr_name(s, seq, vcsi_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
+		identify_rejected_attr(s, seq, vcsi_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
 	if (!s->has_extack_msg)
 		return;
 	nla_strlcpy(extack_msg, tlv[NLMSGERR_ATTR_MSG], sizeof(extack_msg));
@@ -310,8 +310,8 @@ static void extack_parse(const struct nlmsghdr *nlh, size_t skip, struct nlattr 
  * first error becomes the result of the call, except that -EALREADY is replaced by any later error,
  * because the kernel continues the batch after -EALREADY.
  */
-static void call_set_result(struct call_state *call, const struct nlmsghdr *nlh, int error,
-			    size_t skip)
+static void record_request_result(struct call_state *call, const struct nlmsghdr *nlh, int error,
+				  size_t skip)
 {
 	struct nlattr *tlv[NLMSGERR_ATTR_MAX + 1];
 
@@ -335,7 +335,7 @@ static void call_parse_ack(struct call_state *call, const struct nlmsghdr *nlh)
 	}
 	if (e->error && !(nlh->nlmsg_flags & NLM_F_CAPPED))
 		skip += NLMSG_ALIGN(e->msg.nlmsg_len) - NLMSG_HDRLEN;
-	call_set_result(call, nlh, e->error, skip);
+	record_request_result(call, nlh, e->error, skip);
 }
 
 static void call_parse_dump_done(struct call_state *call, const struct nlmsghdr *nlh)
@@ -344,7 +344,7 @@ static void call_parse_dump_done(struct call_state *call, const struct nlmsghdr 
 
 	if (nlmsg_datalen(nlh) >= (int)sizeof(error))
 		memcpy(&error, nlmsg_data(nlh), sizeof(error));
-	call_set_result(call, nlh, error, NLMSG_ALIGN(sizeof(error)));
+	record_request_result(call, nlh, error, NLMSG_ALIGN(sizeof(error)));
 }
 
 static void call_dispatch_reply(struct call_state *call, const struct nlmsghdr *nlh)

@@ -78,20 +78,20 @@ static const char *host_label(struct vcsctl *ctl, const json_t *guest_list, cons
 	return nodeid ? node_label(ctl, vcs_json_str(guest_list, "cluster"), nodeid) : "-";
 }
 
-void guest_list_add_host_names(struct vcsctl *ctl, json_t *guest_list)
+void add_host_names_to_guest_list(struct vcsctl *ctl, json_t *guest_list)
 {
 	const char *cluster = vcs_json_str(guest_list, "cluster");
 	json_t *object;
 	size_t i;
 
 	json_array_foreach(json_object_get(guest_list, "guests"), i, object) {
-		node_set_json_name(ctl, cluster, object, "host", "host_name");
-		node_set_json_name(ctl, cluster, object, "prefer", "prefer_name");
+		add_node_name_to_json(ctl, cluster, object, "host", "host_name");
+		add_node_name_to_json(ctl, cluster, object, "prefer", "prefer_name");
 		node_expand_names_in_field(ctl, cluster, object, "placement_reason");
 		node_expand_names_in_field(ctl, cluster, object, "message");
 	}
 	json_array_foreach(json_object_get(guest_list, "hosts"), i, object)
-		node_set_json_name(ctl, cluster, object, "nodeid", "name");
+		add_node_name_to_json(ctl, cluster, object, "nodeid", "name");
 }
 
 /* Print the state and location of @guest, which is in @guest_list, on one line. */
@@ -173,7 +173,7 @@ static void guest_list_print(struct vcsctl *ctl, const json_t *guest_list)
 		puts("this list may be stale during a recovery; see \"vcsctl listener list\"");
 }
 
-static json_t *guest_list_find_host(const json_t *guest_list, int64_t nodeid)
+static json_t *find_host_in_guest_list(const json_t *guest_list, int64_t nodeid)
 {
 	json_t *host;
 	size_t i;
@@ -193,7 +193,7 @@ void guest_list_add_missing_hosts(struct vcsctl *ctl, json_t *guest_list)
 		return;
 	nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, vcs_json_str(guest_list, "cluster"));
 	json_array_foreach(nodes, i, node)
-		if (!guest_list_find_host(guest_list, vcs_json_int(node, "nodeid")))
+		if (!find_host_in_guest_list(guest_list, vcs_json_int(node, "nodeid")))
 			json_array_append_new(json_object_get(guest_list, "hosts"),
 					      json_pack("{s:O, s:i, s:s}", "nodeid",
 							json_object_get(node, "nodeid"),
@@ -212,7 +212,7 @@ static int guest_list_main(struct vcsctl *ctl, int argc, char **argv)
 	ret = guest_request(ctl, "list", "", 0, &guest_list);
 	if (!ret) {
 		guest_list_add_missing_hosts(ctl, guest_list);
-		guest_list_add_host_names(ctl, guest_list);
+		add_host_names_to_guest_list(ctl, guest_list);
 	}
 	if (!ret && ctl->json)
 		vcsctl_print_json(guest_list);
@@ -255,7 +255,7 @@ static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_r
 			break;
 		json_decref(guest_list);
 	}
-	guest_list_add_host_names(ctl, guest_list);
+	add_host_names_to_guest_list(ctl, guest_list);
 	if (!ret && !guest_change_is_done(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
 				  "%s: timed out waiting for vcs-guestd to add, change or remove this guest. The operation continues in the background; see \"vcsctl guest list\"",
@@ -426,8 +426,8 @@ static void print_drain_progress(struct vcsctl *ctl, const json_t *first, const 
 
 static const char *local_host_unavailable_reason(const json_t *guest_list)
 {
-	return vcs_json_str(guest_list_find_host(guest_list,
-						 vcs_json_int(guest_list, "local_node")),
+	return vcs_json_str(find_host_in_guest_list(guest_list,
+						    vcs_json_int(guest_list, "local_node")),
 			    "unavailable_reason");
 }
 
@@ -534,14 +534,14 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 		       *local_host_unavailable_reason(first) ? "; " : "",
 		       local_host_unavailable_reason(first));
 	fflush(stdout);
-	guest_list_add_host_names(ctl, first);
+	add_host_names_to_guest_list(ctl, first);
 	before = json_incref(first);
 	while (!ret && cluster_has_listener(ctl, cluster, GUESTD_GROUP)) {
 		usleep(GUEST_POLL_US);
 		now = guestd_request("list", "", 0);
 		if (!now)
 			continue;
-		guest_list_add_host_names(ctl, now);
+		add_host_names_to_guest_list(ctl, now);
 		if (!vcs_json_true(now, "draining"))
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "drain cancelled because vcs-guestd restarted; run this command again");

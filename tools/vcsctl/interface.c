@@ -23,7 +23,7 @@ struct stack {
 	char names[STACK_MAX][IF_NAMESIZE];
 };
 
-static void interface_stack_read(struct stack *stack, const char *top)
+static void collect_lower_interfaces(struct stack *stack, const char *top)
 {
 	char pattern[sizeof(NET_DIR) + IF_NAMESIZE + 16];
 	glob_t lower;
@@ -46,8 +46,8 @@ bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE])
 {
 	struct stack first, second;
 
-	interface_stack_read(&first, a);
-	interface_stack_read(&second, b);
+	collect_lower_interfaces(&first, a);
+	collect_lower_interfaces(&second, b);
 	for (size_t i = 0; i < first.nr; i++) {
 		for (size_t j = 0; j < second.nr; j++) {
 			if (strcmp(first.names[i], second.names[j]))
@@ -108,7 +108,7 @@ bool bond_failover_is_too_slow(const char *interface, uint32_t timeout_ms,
 	struct stack stack;
 	uint32_t ms;
 
-	interface_stack_read(&stack, interface);
+	collect_lower_interfaces(&stack, interface);
 	for (size_t i = 0; i < stack.nr; i++) {
 		if (!bond_read_setting(mode, stack.names[i], "mode"))
 			continue;

@@ -212,8 +212,8 @@ const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t
 	return known_node_get_or_add(name_cache_get(ctl, cluster), nodeid)->label_with_id;
 }
 
-void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
-			const char *id_key, const char *name_key)
+void add_node_name_to_json(struct vcsctl *ctl, const char *cluster, json_t *object,
+			   const char *id_key, const char *name_key)
 {
 	uint32_t nodeid = vcs_json_int(object, id_key);
 	const char *name = nodeid ? node_name(ctl, cluster, nodeid) : NULL;
@@ -222,14 +222,14 @@ void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
 		json_object_set_new(object, name_key, json_string(name));
 }
 
-void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
-			 const char *id_key, const char *name_key)
+void add_node_names_to_json(struct vcsctl *ctl, const char *cluster, json_t *array,
+			    const char *id_key, const char *name_key)
 {
 	json_t *object;
 	size_t i;
 
 	json_array_foreach(array, i, object)
-		node_set_json_name(ctl, cluster, object, id_key, name_key);
+		add_node_name_to_json(ctl, cluster, object, id_key, name_key);
 }
 
 /*

@@ -22,11 +22,11 @@ const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t
  * Look up the node ID in @object[@id_key], and store the node's name, if it has one, in
  * @object[@name_key].
  */
-void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
-			const char *id_key, const char *name_key);
-/* Like node_set_json_name(), for each object in @array. */
-void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
-			 const char *id_key, const char *name_key);
+void add_node_name_to_json(struct vcsctl *ctl, const char *cluster, json_t *object,
+			   const char *id_key, const char *name_key);
+/* Like add_node_name_to_json(), for each object in @array. */
+void add_node_names_to_json(struct vcsctl *ctl, const char *cluster, json_t *array,
+			    const char *id_key, const char *name_key);
 /*
  * The kernel and the daemons know only node IDs, so their texts refer to nodes as "{node 2}" or
  * "{node 2,3}". Replace these references in the string @object[@key] with node_label().

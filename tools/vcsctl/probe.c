@@ -436,9 +436,9 @@ bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const ch
 	return !vcs_client_dump(client, dlm_probe_parse_member, probe) && probe->nr;
 }
 
-static void dlm_probe_update_inbound_state(struct dlm_probe *probe,
-					   const struct sockaddr_storage *from,
-					   enum inbound_state state)
+static void dlm_probe_record_inbound_result(struct dlm_probe *probe,
+					    const struct sockaddr_storage *from,
+					    enum inbound_state state)
 {
 	size_t i;
 
@@ -474,10 +474,10 @@ static void dlm_probe_collect_replies(struct dlm_probe *probe, int tcp, int ping
 
 	while ((now = now_ms()) < end && poll(fds, 2, end - now) > 0) {
 		if (tagged_ping_read(pings, &from, PING_SYN_SENT, NULL, 0))
-			dlm_probe_update_inbound_state(probe, &from, INBOUND_BLOCKED);
+			dlm_probe_record_inbound_result(probe, &from, INBOUND_BLOCKED);
 		if (raw_socket_read(tcp, &from, &header, sizeof(header)) &&
 		    header.to_port == htons(REACH_PORT))
-			dlm_probe_update_inbound_state(probe, &from, INBOUND_OPEN);
+			dlm_probe_record_inbound_result(probe, &from, INBOUND_OPEN);
 	}
 }
 

@@ -12,24 +12,24 @@ static struct change cluster;
 static bool was_applied;
 static size_t nr_verified, nr_confirmed, nr_incarnations;
 
-void __wrap_change_begin(struct change *change, struct vcsctl *ctl, char **argv)
+void __wrap_nodelist_change_begin(struct change *change, struct vcsctl *ctl, char **argv)
 {
 	*change = cluster;
 	change->ctl = ctl;
 }
 
-uint32_t __wrap_change_find_node(struct change *change, const char *name)
+uint32_t __wrap_resolve_node_or_exit(struct change *change, const char *name)
 {
 	return atoi(name);
 }
 
-int __wrap_change_apply(struct change *change, change_edit_fn edit, void *arg)
+int __wrap_nodelist_change_apply(struct change *change, change_edit_fn edit, void *arg)
 {
 	was_applied = true;
 	return edit(change, &change->nodelist, arg);
 }
 
-int __wrap_change_end(struct change *change, int ret)
+int __wrap_nodelist_change_end(struct change *change, int ret)
 {
 	return ret;
 }

@@ -29,9 +29,9 @@ __attribute__((format(printf, 4, 5)))
 void check_report(struct check *check, enum check_status status, const char *subject,
 		  const char *fmt, ...);
 /* Returns the node's name, or a string such as "node 3" if it has none. */
-const char *check_get_node_label(struct check *check, uint32_t nodeid);
+const char *node_label_for_report(struct check *check, uint32_t nodeid);
 /* Returns the node's name or ID, for use in a suggested command. Valid until the next call. */
-const char *check_node_name_or_id(struct check *check, uint32_t nodeid);
+const char *node_name_or_id(struct check *check, uint32_t nodeid);
 
 #define NODE_NAMES_SIZE	300
 

@@ -37,8 +37,8 @@ static void report_config_difference(struct check *check, const struct compared_
 {
 	/* Different passwords are only a warning, since hosts may use separate device accounts. */
 	enum check_status status = item == CONFIG_ITEM_PASSWORDS ? CHECK_WARN : CHECK_FAIL;
-	const char *source = check_get_node_label(check, nodes->nodeids[result->reference]);
-	const char *name = check_get_node_label(check, nodes->nodeids[i]);
+	const char *source = node_label_for_report(check, nodes->nodeids[result->reference]);
+	const char *name = node_label_for_report(check, nodes->nodeids[i]);
 	const char *path = config_item_file_path(check->conf, item);
 	const char *next = item == CONFIG_ITEM_KEY ?
 			   "; fence.conf cannot be compared until the cluster keys match" : "";

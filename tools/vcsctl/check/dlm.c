@@ -39,7 +39,7 @@ static void report_dlm_port_reachability(struct check *check, const struct dlm_p
 	const char *subject;
 
 	for (i = 0; i < probe->nr; i++) {
-		subject = check_get_node_label(check, probe->nodeids[i]);
+		subject = node_label_for_report(check, probe->nodeids[i]);
 		if (probe->nodes[i].reach == REACH_NONE && !probe->nodes[i].refused)
 			report_blocked_dlm_port(check, subject, &probe->nodes[i].addr, false);
 		else if (probe->inbound[i] == INBOUND_BLOCKED)
@@ -137,7 +137,7 @@ void check_dlm(struct check *check)
 	if (err == -EADDRNOTAVAIL) {
 		check_report(check, CHECK_FAIL, "GFS2",
 			     "filesystems cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host. Add the address to an interface, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
-			     check->conf->cluster, check_node_name_or_id(check, probe.local));
+			     check->conf->cluster, node_name_or_id(check, probe.local));
 		return;
 	}
 	if (err) {

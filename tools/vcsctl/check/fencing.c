@@ -84,7 +84,7 @@ static void check_fence_daemon(struct check *check)
 }
 
 /* Warn if there are several clusters and fence.conf does not say which cluster it applies to. */
-static void check_fence_conf_names_cluster(struct check *check, const struct config *config)
+static void warn_if_fence_conf_is_ambiguous(struct check *check, const struct config *config)
 {
 	const struct section *node;
 
@@ -115,7 +115,7 @@ static enum check_status evaluate_fence_device(struct check *check,
 	}
 	if (!when) {
 		snprintf(advice, len, "; never tested from this node, run \"vcsctl fence test %s\"",
-			 check_node_name_or_id(check, nodeid));
+			 node_name_or_id(check, nodeid));
 		return CHECK_WARN;
 	}
 	strftime(advice, len, "; last tested on %F", localtime(&when));
@@ -129,7 +129,7 @@ static void report_fence_device(void *arg, const struct device_status *result)
 	char advice[400];
 	enum check_status status = evaluate_fence_device(check, result, advice, sizeof(advice));
 
-	check_report(check, status, check_get_node_label(check, result->target->nodeid),
+	check_report(check, status, node_label_for_report(check, result->target->nodeid),
 		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
 }
 
@@ -139,7 +139,7 @@ static void report_fence_device(void *arg, const struct device_status *result)
  */
 static void check_witness(struct check *check, uint32_t nodeid)
 {
-	const char *label = check_get_node_label(check, nodeid);
+	const char *label = node_label_for_report(check, nodeid);
 	char group[VCS_LISTENER_NAME_MAX + 1] = "";
 	int err = 0;
 
@@ -152,7 +152,7 @@ static void check_witness(struct check *check, uint32_t nodeid)
 	else if (check->conf->nr_nodes == 2 && conf_node(check->conf, nodeid)->votes)
 		check_report(check, CHECK_FAIL, label,
 			     "is a voting witness in a two-node cluster, so the cluster loses quorum if the witness fails; run \"vcsctl node set %s votes=0\", or add a node",
-			     check_node_name_or_id(check, nodeid));
+			     node_name_or_id(check, nodeid));
 	else if (*group)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness, but takes part in the group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
@@ -194,7 +194,7 @@ static void check_fence_devices(struct check *check, const struct config *config
 				 "%.200s has no section [node %u], so that node has no fence device; add the section",
 				 conf->fence_path, node->nodeid);
 		if (*reason) {
-			check_report(check, CHECK_FAIL, check_get_node_label(check, node->nodeid),
+			check_report(check, CHECK_FAIL, node_label_for_report(check, node->nodeid),
 				     "%s", reason);
 			target_free(target);
 		} else {
@@ -226,12 +226,12 @@ static void check_reservations_tested(struct check *check)
 		when = reserve_test_last_pass_time(conf->cluster, node->nodeid);
 		strftime(date, sizeof(date), "%F", localtime(&when));
 		if (when)
-			check_report(check, CHECK_OK, check_get_node_label(check, node->nodeid),
+			check_report(check, CHECK_OK, node_label_for_report(check, node->nodeid),
 				     "reservations: last tested on %s", date);
 		else
-			check_report(check, CHECK_WARN, check_get_node_label(check, node->nodeid),
+			check_report(check, CHECK_WARN, node_label_for_report(check, node->nodeid),
 				     "reservations: no fence test has passed from this node; run \"vcsctl fence test %s -d %s\"",
-				     check_node_name_or_id(check, node->nodeid), RESERVE_METHOD);
+				     node_name_or_id(check, node->nodeid), RESERVE_METHOD);
 	}
 }
 
@@ -262,7 +262,7 @@ void check_fencing_setup(struct check *check)
 		check_report(check, CHECK_WARN, "fencing", "%s: %s; delete that option", path,
 			     CONFIG_MSG_CYCLE);
 	check_fence_daemon(check);
-	check_fence_conf_names_cluster(check, config);
+	warn_if_fence_conf_is_ambiguous(check, config);
 	if (config_serves_cluster(config, check->conf->cluster))
 		check_fence_devices(check, config);
 	else

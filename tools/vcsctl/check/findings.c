@@ -33,12 +33,12 @@ void check_report(struct check *check, enum check_status status, const char *sub
 					"subject", subject, "message", text, ""));
 }
 
-const char *check_get_node_label(struct check *check, uint32_t nodeid)
+const char *node_label_for_report(struct check *check, uint32_t nodeid)
 {
 	return node_label(check->ctl, check->conf->path, nodeid);
 }
 
-const char *check_node_name_or_id(struct check *check, uint32_t nodeid)
+const char *node_name_or_id(struct check *check, uint32_t nodeid)
 {
 	static char digits[16];
 
@@ -51,6 +51,6 @@ void append_node_label(struct check *check, char names[NODE_NAMES_SIZE], uint32_
 	size_t len = strlen(names);
 
 	if (snprintf(names + len, NODE_NAMES_SIZE - len, "%s%s", len ? ", " : "",
-		     check_get_node_label(check, nodeid)) >= (int)(NODE_NAMES_SIZE - len))
+		     node_label_for_report(check, nodeid)) >= (int)(NODE_NAMES_SIZE - len))
 		strcpy(names + NODE_NAMES_SIZE - sizeof("..."), "...");
 }

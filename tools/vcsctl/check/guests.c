@@ -43,7 +43,7 @@ static void check_guests_and_hosts(struct check *check, const json_t *guest_list
 									      CHECK_WARN,
 				     "guests",
 				     "%s cannot host guests: %s; see \"systemctl status vcs-guestd@%s\" there",
-				     check_get_node_label(check, nodeid),
+				     node_label_for_report(check, nodeid),
 				     vcs_json_str(entry, "unavailable_reason"),
 				     check->conf->cluster);
 	}
@@ -71,7 +71,7 @@ void check_guests(struct check *check)
 			     check->conf->cluster);
 	if (!strcmp(vcs_json_str(guest_list, "cluster"), check->conf->cluster)) {
 		guest_list_add_missing_hosts(check->ctl, guest_list);
-		guest_list_add_host_names(check->ctl, guest_list);
+		add_host_names_to_guest_list(check->ctl, guest_list);
 		check_guests_and_hosts(check, guest_list);
 	}
 	json_decref(guest_list);

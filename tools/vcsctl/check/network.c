@@ -170,7 +170,7 @@ static void check_peer_connectivity(const struct network_check *net, size_t i)
 	struct check *check = net->check;
 	const struct conf_node *node = &check->conf->nodes[i];
 	const struct peer_link *link = &net->links[i];
-	const char *name = check_get_node_label(check, node->nodeid);
+	const char *name = node_label_for_report(check, node->nodeid);
 	char address[INET6_ADDRSTRLEN];
 
 	conf_format_address(node->family, &node->addr, address, sizeof(address));

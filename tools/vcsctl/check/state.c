@@ -132,11 +132,11 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 			continue;
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
-			     check_get_node_label(check, nodeid),
+			     node_label_for_report(check, nodeid),
 			     "has no vote, and the cluster loses quorum if %s fails; run \"vcsctl node set %s %s votes=1\", unless you are removing %s",
-			     check_get_node_label(check, critical), name,
-			     check_node_name_or_id(check, nodeid),
-			     check_get_node_label(check, nodeid));
+			     node_label_for_report(check, critical), name,
+			     node_name_or_id(check, nodeid),
+			     node_label_for_report(check, nodeid));
 	}
 	json_decref(members);
 }
@@ -146,7 +146,7 @@ static void report_pending_fence(struct check *check, const json_t *fence, const
 {
 	const json_t *outcome = vcsctl_last_fence_outcome(log, fence);
 	uint32_t nodeid = vcs_json_int(fence, "nodeid");
-	const char *label = check_get_node_label(check, nodeid);
+	const char *label = node_label_for_report(check, nodeid);
 	char age[32], remedy[STALL_TEXT_MAX];
 
 	if (fence_is_confirmed(fence))
@@ -158,7 +158,7 @@ static void report_pending_fence(struct check *check, const json_t *fence, const
 	else
 		snprintf(remedy, sizeof(remedy),
 			 "make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",
-			 check->conf->cluster, check_node_name_or_id(check, nodeid));
+			 check->conf->cluster, node_name_or_id(check, nodeid));
 	check_report(check, CHECK_FAIL, label,
 		     "recovery is blocked by a fence that has been pending for %s%s%s; %s",
 		     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
@@ -180,7 +180,7 @@ static void check_pending_fences(struct check *check, const json_t *fences, cons
 		if (fence_is_pending(fence))
 			report_pending_fence(check, fence, log, nodes_find(nodes, nodeid));
 		else
-			check_report(check, CHECK_WARN, check_get_node_label(check, nodeid),
+			check_report(check, CHECK_WARN, node_label_for_report(check, nodeid),
 				     "is storage-fenced (cut off from the shared disks), but may still be running. Reboot it, then check \"vcsctl log %s\" to see whether the cluster lets it rejoin",
 				     check->conf->cluster);
 	}
@@ -270,16 +270,16 @@ static void check_nodelist(struct check *check)
 	nodelist_get(check->ctl, name, &nodelist);
 	nodelist_for_each(node, &nodelist) {
 		if (node->state == VCS_NODELIST_REMOVED)
-			check_report(check, CHECK_FAIL, check_get_node_label(check, node->nodeid),
+			check_report(check, CHECK_FAIL, node_label_for_report(check, node->nodeid),
 				     "its removal is incomplete: the node has no vote and cannot rejoin. To complete the removal, run \"vcsctl node remove %s %s\"",
-				     name, check_node_name_or_id(check, node->nodeid));
+				     name, node_name_or_id(check, node->nodeid));
 		if (node->outdated && !vcsctl_is_member(check->ctl, name, node->nodeid))
-			check_report(check, CHECK_WARN, check_get_node_label(check, node->nodeid),
+			check_report(check, CHECK_WARN, node_label_for_report(check, node->nodeid),
 				     "has been missing since quorum was forced. Start it only when it can reach this node; otherwise it might fence the current members");
 		if (!nodelist.config_version || node->has_stored)
 			continue;
 		if (vcsctl_is_member(check->ctl, name, node->nodeid))
-			check_report(check, CHECK_FAIL, check_get_node_label(check, node->nodeid),
+			check_report(check, CHECK_FAIL, node_label_for_report(check, node->nodeid),
 				     "has not stored the nodelist on its disk, so its fence.conf might be outdated and it might refuse to fence other nodes; see \"systemctl status vcs@%s\" on that node",
 				     name);
 	}

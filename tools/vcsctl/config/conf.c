@@ -218,7 +218,7 @@ static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
 	return 0;
 }
 
-static int parse_entry(struct ini_file *file, const char *key, const char *value)
+static int conf_parse_key_value(struct ini_file *file, const char *key, const char *value)
 {
 	struct conf_parser *r = (struct conf_parser *)file;
 
@@ -320,7 +320,7 @@ int conf_parse(struct conf *conf, FILE *stream, char *error, size_t len)
 		.file = {
 			.name = conf->path, .file = stream,
 			.sections = "[cluster] and [node N]",
-			.on_section = parse_section, .on_key = parse_entry,
+			.on_section = parse_section, .on_key = conf_parse_key_value,
 		},
 		.conf = conf,
 	};

@@ -75,8 +75,8 @@ static void append_node_list(const struct conf *conf, char *text, size_t len)
 	}
 }
 
-static void format_node_match_error(const struct conf *conf, const struct conf_host *host,
-				    int nr_by_address, char *error, size_t len)
+static void describe_unidentified_local_node(const struct conf *conf, const struct conf_host *host,
+					     int nr_by_address, char *error, size_t len)
 {
 	char address[INET6_ADDRSTRLEN];
 	size_t i;
@@ -146,7 +146,7 @@ const struct conf_node *conf_find_node_for_host(const struct conf *conf,
 	}
 	if (nr_by_name == 1)
 		return by_name;
-	format_node_match_error(conf, host, nr_by_address, error, len);
+	describe_unidentified_local_node(conf, host, nr_by_address, error, len);
 	return NULL;
 }
 

@@ -37,8 +37,8 @@ static const char *disk_state_name(enum vcs_disk_state state)
 	return state == VCS_DISK_STATE_ACTIVE ? "active" : vcs_disk_state_suffix(state) + 1;
 }
 
-static int set_wait_reason_for_member(struct change *change, uint32_t nodeid, const char *wwid,
-				      bool replied)
+static int explain_wait_for_member(struct change *change, uint32_t nodeid, const char *wwid,
+				   bool replied)
 {
 	const char *node = get_node_label(change, nodeid);
 	int state = conf_disk_state(&change->conf, wwid);
@@ -93,7 +93,7 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 
 	config_digest_compute(&own, &change->conf, true);
 	if (!own.disks_are_applied)
-		return set_wait_reason_for_member(change, change->nodelist.self, wwid, true);
+		return explain_wait_for_member(change, change->nodelist.self, wwid, true);
 	digest_exchange_init(&exchange, change->ctl->client, &change->conf, change->nodelist.self);
 	for (size_t i = 0; i < exchange.nr; i++)
 		if (exchange.peers[i].nodeid != exchange.local &&
@@ -112,8 +112,8 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
 		if (!peer->replied ||
 		    peer->digest.items[CONFIG_ITEM_OPTIONS] != own.items[CONFIG_ITEM_OPTIONS])
-			return set_wait_reason_for_member(change, peer->nodeid, wwid,
-							  peer->replied);
+			return explain_wait_for_member(change, peer->nodeid, wwid,
+						       peer->replied);
 	return VCSCTL_OK;
 }
 
@@ -276,21 +276,21 @@ static int check_local_disk(const struct conf *conf, const struct disk_change *d
 static int disk_change_apply(struct change *change, struct disk_change *disk)
 {
 	int ret = check_local_disk(&change->conf, disk) ?:
-		  change_apply(change, advance_disk_state_in_nodelist, disk);
+		  nodelist_change_apply(change, advance_disk_state_in_nodelist, disk);
 	int state;
 
 	if (!ret) {
 		change_printf(change, "%s %s %s.\n", change->conf.cluster,
 			      disk->add ? "now uses reservation fencing on" : "no longer uses",
 			      disk->wwid);
-		change_print_offline_nodes(change, 0);
+		report_offline_nodes(change, 0);
 	}
 	state = conf_disk_state(&change->conf, disk->wwid);
 	if (ret != VCSCTL_TIMEOUT || !disk_change_is_unfinished(state, disk->add) ||
 	    state == VCS_DISK_STATE_UNREGISTERING)
 		return ret;
 	disk->add = !disk->add;
-	if (!change_apply(change, advance_disk_state_in_nodelist, disk))
+	if (!nodelist_change_apply(change, advance_disk_state_in_nodelist, disk))
 		change_printf(change, "The disk list is unchanged.\n");
 	return ret;
 }
@@ -313,12 +313,12 @@ static int disk_change_main(struct vcsctl *ctl, int argc, char **argv, bool add)
 				   "\"%s\" is neither a WWID nor a whole SCSI, NVMe or multipath disk",
 				   name);
 	argv[argc - 1] = NULL;
-	change_begin(&change, ctl, argv);
+	nodelist_change_begin(&change, ctl, argv);
 	if (argv[optind])
-		return change_end(&change, vcsctl_fail(VCSCTL_UNKNOWN,
-						       "cluster \"%s\" not found in %s",
-						       argv[optind], CONF_DIR));
-	return change_end(&change, disk_change_apply(&change, &disk));
+		return nodelist_change_end(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+								"cluster \"%s\" not found in %s",
+								argv[optind], CONF_DIR));
+	return nodelist_change_end(&change, disk_change_apply(&change, &disk));
 }
 
 static int disk_add_main(struct vcsctl *ctl, int argc, char **argv)

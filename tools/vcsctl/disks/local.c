@@ -123,8 +123,8 @@ bool disk_is_in_use(const char *wwid)
 }
 
 /* Query vcs_reserve for disk @wwid. Returns false if the module does not know the disk. */
-static bool query_reserve_module_disk(const struct conf *conf, const char *wwid,
-				      struct vcs_reserve_disk *info)
+static bool get_disk_from_reserve_module(const struct conf *conf, const char *wwid,
+					 struct vcs_reserve_disk *info)
 {
 	int fd = open(RESERVE_DEVICE_PATH, O_RDWR | O_CLOEXEC);
 	bool found = false;
@@ -145,7 +145,7 @@ static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk
 {
 	struct vcs_reserve_disk info;
 
-	if (!query_reserve_module_disk(conf, disk->name, &info) || info.state != disk->state)
+	if (!get_disk_from_reserve_module(conf, disk->name, &info) || info.state != disk->state)
 		return false;
 	if (disk->state == VCS_DISK_STATE_REMOVING)
 		return !disk_is_in_use(disk->name);
@@ -153,8 +153,8 @@ static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk
 	       info.flags & VCS_RESERVE_DISK_REGISTERED;
 }
 
-static bool read_kernel_disk_list_entry(const struct conf *conf, unsigned int index,
-					struct vcs_disk *disk)
+static bool read_cluster_disk_from_sysfs(const struct conf *conf, unsigned int index,
+					 struct vcs_disk *disk)
 {
 	return file_read_line(disk->name, sizeof(disk->name), "/sys/cluster/%s/disks/%u",
 			      conf->cluster, index);
@@ -165,7 +165,7 @@ bool disk_list_is_applied(const struct conf *conf)
 	struct vcs_disk disk, listed;
 	unsigned int nr_active;
 
-	for (nr_active = 0; read_kernel_disk_list_entry(conf, nr_active, &disk); nr_active++)
+	for (nr_active = 0; read_cluster_disk_from_sysfs(conf, nr_active, &disk); nr_active++)
 		if (!vcs_disk_list_find(conf->disks, disk.name, &listed) ||
 		    listed.state != VCS_DISK_STATE_ACTIVE)
 			return false;

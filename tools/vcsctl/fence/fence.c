@@ -57,8 +57,8 @@ static int fence_list_main(struct vcsctl *ctl, int argc, char **argv)
 	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
 	fences = all ? vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster) :
 		       vcsctl_pending_fences(ctl, cluster, 0);
-	node_set_json_names(ctl, cluster, fences, "nodeid", "name");
-	node_set_json_names(ctl, cluster, fences, "actor", "actor_name");
+	add_node_names_to_json(ctl, cluster, fences, "nodeid", "name");
+	add_node_names_to_json(ctl, cluster, fences, "actor", "actor_name");
 	if (ctl->json)
 		vcsctl_print_json(fences);
 	else if (json_array_size(fences))

@@ -156,7 +156,7 @@ static bool liveness_is_restored(const struct liveness *liveness, const struct c
 
 time_t fence_test_last_pass_time(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	return test_record_get_time(cluster, nodeid, device_digest(device));
+	return passed_test_timestamp(cluster, nodeid, device_digest(device));
 }
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
@@ -298,7 +298,7 @@ static int set_fence_delay_in_nodelist(struct change *change, struct nodelist *n
 /*
  * Set the fence delay once the target has rejoined; both nodes must be up to change the nodelist.
  */
-static int fence_delay_set_after_rejoin(struct change *change, uint32_t nodeid, uint32_t ms)
+static int set_fence_delay_after_rejoin(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
 
@@ -306,7 +306,7 @@ static int fence_delay_set_after_rejoin(struct change *change, uint32_t nodeid, 
 	       get_node_label(change, nodeid), change->conf.cluster);
 	while (!node_is_in_view(change, nodeid) && now_ms() < end)
 		sleep(1);
-	return change_apply(change, set_fence_delay_in_nodelist, &ms);
+	return nodelist_change_apply(change, set_fence_delay_in_nodelist, &ms);
 }
 
 /* Returns true if the tested fence level is the first level and has only power devices. */
@@ -342,7 +342,7 @@ static int fence_delay_update(const struct fence_test *test)
 		printf("add \"fence_delay = %u\" to %s on both nodes, %s\n", ms, test->conf.path,
 		       "so that they do not fence each other at the same time");
 	} else if (change.nodelist.two_node) {
-		ret = fence_delay_set_after_rejoin(&change, nodeid, ms);
+		ret = set_fence_delay_after_rejoin(&change, nodeid, ms);
 		if (!ret)
 			printf("%s now has a fence delay of %u s before it fences %s,\n"
 			       "so that the two nodes do not fence each other at the same time\n",
@@ -489,8 +489,8 @@ static int fence_and_restore_target(struct fence_test *test)
 		return ret;
 	for_each_tested_device(device, test) {
 		clear_device_distrust(test, device);
-		ret = ret ?: test_record_save(test->cluster, test->node->nodeid,
-					      device_digest(device));
+		ret = ret ?: record_passed_test(test->cluster, test->node->nodeid,
+						device_digest(device));
 	}
 	return ret;
 }

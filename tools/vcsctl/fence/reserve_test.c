@@ -34,7 +34,7 @@
  */
 #define SETTLE_S		6
 /*
- * The digest to pass to test_record_save(). It is a constant, because reservations have no device
+ * The digest to pass to record_passed_test(). It is a constant, because reservations have no device
  * settings to hash.
  */
 #define RESERVE_DIGEST		0
@@ -66,7 +66,7 @@ bool cluster_uses_reservations(struct vcsctl *ctl, const char *cluster)
 
 time_t reserve_test_last_pass_time(const char *cluster, uint32_t nodeid)
 {
-	return test_record_get_time(cluster, nodeid, RESERVE_DIGEST);
+	return passed_test_timestamp(cluster, nodeid, RESERVE_DIGEST);
 }
 
 static bool is_same_incarnation(const json_t *a, const json_t *b)
@@ -176,7 +176,7 @@ static int report_slow_watchdog(const struct reserve_test *test)
 			   finding, WATCHDOG_TOO_SLOW_FILE, test->cluster);
 }
 
-static int watchdog_check_reset_time(const struct reserve_test *test)
+static int verify_watchdog_fired_on_time(const struct reserve_test *test)
 {
 	double seconds = test->reset_ms / 1000.0;
 
@@ -334,11 +334,11 @@ static int test_with_watchdog(struct reserve_test *test)
 	if (ret)
 		return ret;
 	/* The target is now down, so verify its fence even if the reset came too early or late. */
-	watchdog_ret = watchdog_check_reset_time(test);
+	watchdog_ret = verify_watchdog_fired_on_time(test);
 	ret = verify_key_was_preempted(test) ?: verify_lease_expiry(test) ?:
 	      verify_other_members_survived(test) ?: watchdog_ret ?: target_wait_for_boot(test) ?:
 	      verify_watchdog_not_marked_slow(test) ?:
-	      test_record_save(test->cluster, test->node->nodeid, RESERVE_DIGEST);
+	      record_passed_test(test->cluster, test->node->nodeid, RESERVE_DIGEST);
 	if (!ret)
 		printf("%s: %s is up again; the fence test passed and was recorded\n",
 		       test->cluster, test->label);
@@ -353,7 +353,7 @@ static int test_without_watchdog(struct reserve_test *test)
 	ret = send_fence_request(test->ctl, test->cluster, test->node->nodeid, test->member,
 				 "fence test") ?:
 	      verify_key_was_preempted(test) ?: verify_other_members_survived(test) ?:
-	      test_record_save(test->cluster, test->node->nodeid, RESERVE_DIGEST);
+	      record_passed_test(test->cluster, test->node->nodeid, RESERVE_DIGEST);
 	if (!ret)
 		printf("%s: %s is storage-fenced; the fence test passed and was recorded\n"
 		       "When the node has rebooted, run \"vcsctl fence confirm\" to let it rejoin.\n",
@@ -376,7 +376,7 @@ int reserve_test_run(struct vcsctl *ctl, const char *cluster, const struct conf_
 	      target_unmount_gfs2(ctl, cluster, node) ?:
 	      check_quorum_without_target(ctl, cluster, node->nodeid);
 	if (!ret) {
-		test_record_delete(cluster, node->nodeid, RESERVE_DIGEST);
+		forget_passed_test(cluster, node->nodeid, RESERVE_DIGEST);
 		ret = test.has_watchdog ? test_with_watchdog(&test) : test_without_watchdog(&test);
 	}
 	json_decref(test.member);

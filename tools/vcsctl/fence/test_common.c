@@ -117,37 +117,37 @@ int fence_test_acquire_lock(void)
 
 #define STAMP_DIR STATE_DIR "/fence-tests"
 
-static void test_record_format_path(char *path, size_t len, const char *cluster,
+static void format_passed_test_path(char *path, size_t len, const char *cluster,
 				    uint32_t nodeid, uint64_t digest)
 {
 	snprintf(path, len, STAMP_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, digest);
 }
 
-time_t test_record_get_time(const char *cluster, uint32_t nodeid, uint64_t digest)
+time_t passed_test_timestamp(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
 	char path[128];
 	struct stat st;
 
-	test_record_format_path(path, sizeof(path), cluster, nodeid, digest);
+	format_passed_test_path(path, sizeof(path), cluster, nodeid, digest);
 	return stat(path, &st) ? 0 : st.st_mtime;
 }
 
-void test_record_delete(const char *cluster, uint32_t nodeid, uint64_t digest)
+void forget_passed_test(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
 	char path[128];
 
-	test_record_format_path(path, sizeof(path), cluster, nodeid, digest);
+	format_passed_test_path(path, sizeof(path), cluster, nodeid, digest);
 	unlink(path);
 }
 
-int test_record_save(const char *cluster, uint32_t nodeid, uint64_t digest)
+int record_passed_test(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
 	char path[128];
 	int fd;
 
 	mkdir(STATE_DIR, 0755);
 	mkdir(STAMP_DIR, 0700);
-	test_record_format_path(path, sizeof(path), cluster, nodeid, digest);
+	format_passed_test_path(path, sizeof(path), cluster, nodeid, digest);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0 || futimens(fd, NULL))
 		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",

@@ -17,12 +17,12 @@ int remote_run(const struct conf_node *node, bool is_local, const char *command)
  * Returns the time at which @nodeid last passed a fence test run from this node, or 0 if never.
  * @digest identifies the settings of the tested device.
  */
-time_t test_record_get_time(const char *cluster, uint32_t nodeid, uint64_t digest);
-void test_record_delete(const char *cluster, uint32_t nodeid, uint64_t digest);
+time_t passed_test_timestamp(const char *cluster, uint32_t nodeid, uint64_t digest);
+void forget_passed_test(const char *cluster, uint32_t nodeid, uint64_t digest);
 
 /* All functions below return a vcsctl exit code. */
 
-int test_record_save(const char *cluster, uint32_t nodeid, uint64_t digest);
+int record_passed_test(const char *cluster, uint32_t nodeid, uint64_t digest);
 /* Fail if the cluster is inquorate, or would become inquorate without the target. */
 int check_quorum_without_target(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Unmount GFS2 on the target. The node stays a member, so that its shared LVs remain active. */

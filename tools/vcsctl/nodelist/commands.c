@@ -97,7 +97,7 @@ static int set_new_node_links(struct change *change, struct nodelist *nodelist,
 
 	for (unsigned int link = 1; link < VCS_LINKS_MAX && next->family && !ret; link++)
 		if (nodelist_uses_link(nodelist, link))
-			ret = change_set_link(change, nodelist, node, link, next++);
+			ret = set_link_address(change, nodelist, node, link, next++);
 	if (!ret && next < host->links + VCS_LINKS_MAX && next->family)
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "the new node has more addresses than %s has links; add further links with \"vcsctl link add\"",
@@ -113,7 +113,7 @@ static int add_node_to_nodelist(struct change *change, struct nodelist *nodelist
 
 	if (node) {
 		old = *node;
-		ret = change_set_address(change, nodelist, node, args->host.address);
+		ret = set_node_address(change, nodelist, node, args->host.address);
 		if (!ret && memcmp(&old.addr, &node->addr, sizeof(old.addr)))
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "node ID %u was taken by a node that was added concurrently; run the command again",
@@ -131,8 +131,8 @@ static int add_node_to_nodelist(struct change *change, struct nodelist *nodelist
 		nodelist_user_data_set(nodelist, node->nodeid, "name",
 				       json_string(args->host.name));
 	if (args->fence)
-		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);
-	return change_set_address(change, nodelist, node, args->host.address) ?:
+		attach_fence_sections(change, nodelist, node->nodeid, args->fence);
+	return set_node_address(change, nodelist, node, args->host.address) ?:
 	       set_new_node_links(change, nodelist, node, &args->host);
 }
 
@@ -155,7 +155,7 @@ static void print_new_node_instructions(struct change *change, const struct add_
 			change_printf(change,
 				      "%s has no address on link %u. Add one with \"vcsctl link add\".\n",
 				      host, link);
-	change_print_offline_nodes(change, args->nodeid);
+	report_offline_nodes(change, args->nodeid);
 	if (args->fence && change->conf.no_key)
 		change_printf(change,
 			      "fence.conf is not distributed without a cluster key; copy it to each node.\n");
@@ -182,7 +182,7 @@ static void print_new_node_instructions(struct change *change, const struct add_
 static int add_node(struct change *change, struct add_args *args)
 {
 	int ret = choose_new_nodeid(change, args) ?:
-		  change_get_fence_sections(change, args->nodeid, &args->fence);
+		  get_current_fence_sections(change, args->nodeid, &args->fence);
 
 	/*
 	 * When adding a node to a one-node cluster, give the new node no vote yet. Otherwise the
@@ -190,7 +190,7 @@ static int add_node(struct change *change, struct add_args *args)
 	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
 	args->is_witness = conf_is_witness(&change->conf, args->nodeid);
-	ret = ret ?: change_apply(change, add_node_to_nodelist, args);
+	ret = ret ?: nodelist_change_apply(change, add_node_to_nodelist, args);
 	if (!ret && !args->is_witness)
 		ret = journals_ensure_count(change->conf.cluster,
 					    count_other_non_witnesses(change, args->nodeid) + 1);
@@ -213,12 +213,12 @@ static int node_add_main(struct vcsctl *ctl, int argc, char **argv)
 	if (ret)
 		return ret;
 	argv[argc - 1] = NULL;
-	change_begin(&change, ctl, argv);
+	nodelist_change_begin(&change, ctl, argv);
 	if (argv[optind])
-		return change_end(&change, vcsctl_fail(VCSCTL_UNKNOWN,
-						       "cluster \"%s\" not found in %s",
-						       argv[optind], CONF_DIR));
-	return change_end(&change, add_node(&change, &args));
+		return nodelist_change_end(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+								"cluster \"%s\" not found in %s",
+								argv[optind], CONF_DIR));
+	return nodelist_change_end(&change, add_node(&change, &args));
 }
 
 const struct vcsctl_cmd cmd_node_add = {
@@ -320,7 +320,7 @@ static int set_tombstones_in_nodelist(struct change *change, struct nodelist *no
 		if (nodelist_find(nodelist, nodeid)->state == VCS_NODELIST_REMOVED) {
 			nodelist_find(nodelist, nodeid)->state = VCS_NODELIST_TOMBSTONE;
 			none = json_object();
-			change_attach_fence_sections(change, nodelist, nodeid, none);
+			attach_fence_sections(change, nodelist, nodeid, none);
 			json_decref(none);
 		}
 	}
@@ -423,7 +423,7 @@ static void print_removal_instructions(const struct change *change, const struct
 	for (i = 0; i < args->nr; i++)
 		change_printf(change, "Removed %s from %s.\n",
 			      get_node_label(change, args->nodeids[i]), cluster);
-	change_print_offline_nodes(change, 0);
+	report_offline_nodes(change, 0);
 	if (args->powered_off || args->may_be_outdated)
 		change_printf(change,
 			      "Delete " CONF_DIR "/%s.* from each removed host before it boots.\n"
@@ -471,9 +471,9 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 	if (!ret && args->powered_off)
 		ret = verify_removed_nodes_off(change, args);
 	change->force = args->powered_off;
-	ret = ret ?: change_apply(change, mark_nodes_removed_in_nodelist, args);
+	ret = ret ?: nodelist_change_apply(change, mark_nodes_removed_in_nodelist, args);
 	change->force = false;
-	ret = ret ?: change_apply(change, set_tombstones_in_nodelist, args);
+	ret = ret ?: nodelist_change_apply(change, set_tombstones_in_nodelist, args);
 	if (!ret)
 		print_removal_instructions(change, args);
 	else
@@ -510,9 +510,9 @@ static int node_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		*(c == OPT_OFF ? &args.powered_off : &yes) = true;
 	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES)
 		vcsctl_usage(ctl, "specify the nodes to remove");
-	change_begin(&change, ctl, argv);
+	nodelist_change_begin(&change, ctl, argv);
 	for (; optind < argc; optind++) {
-		nodeid = change_find_node(&change, argv[optind]);
+		nodeid = resolve_node_or_exit(&change, argv[optind]);
 		args.to_confirm[args.nr] = removal_may_confirm_fence(&change.nodelist, nodeid);
 		args.nodeids[args.nr++] = nodeid;
 		node = nodelist_find(&change.nodelist, nodeid);
@@ -520,7 +520,7 @@ static int node_remove_main(struct vcsctl *ctl, int argc, char **argv)
 	}
 	if (!args.nr)
 		vcsctl_usage(ctl, "specify the nodes to remove");
-	return change_end(&change, remove_nodes(&change, &args, yes));
+	return nodelist_change_end(&change, remove_nodes(&change, &args, yes));
 }
 
 const struct vcsctl_cmd cmd_node_remove = {
@@ -582,11 +582,11 @@ static int update_node_in_nodelist(struct change *change, struct nodelist *nodel
 	if (args->has_fence) {
 		if (check_no_node_is_outdated(change, nodelist))
 			return VCSCTL_ERROR;
-		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);
+		attach_fence_sections(change, nodelist, node->nodeid, args->fence);
 		/* Reset the measured fence delay, because the new device may be slower. */
 		nodelist->fence_delay_ms = 0;
 	}
-	return args->address ? change_set_address(change, nodelist, node, args->address) :
+	return args->address ? set_node_address(change, nodelist, node, args->address) :
 			       VCSCTL_OK;
 }
 
@@ -616,7 +616,7 @@ static bool node_is_in_any_group(const struct change *change, uint32_t nodeid)
 
 static int load_fence_sections(const struct change *change, struct set_args *args)
 {
-	int ret = change_get_fence_sections(change, args->nodeid, &args->fence);
+	int ret = get_current_fence_sections(change, args->nodeid, &args->fence);
 	const struct conf *conf = &change->conf;
 
 	if (!ret && conf->no_key)
@@ -680,7 +680,7 @@ static void print_changed_node_settings(struct change *change, const struct set_
 		change_printf(change,
 			      "On that node: unmount GFS2, stop vcs@%s, change the address, and start the\nservice again.\n",
 			      change->conf.cluster);
-	change_print_offline_nodes(change, 0);
+	report_offline_nodes(change, 0);
 }
 
 static int node_set_main(struct vcsctl *ctl, int argc, char **argv)
@@ -694,19 +694,19 @@ static int node_set_main(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	if (argc - optind < 2)
 		vcsctl_usage(ctl, usage);
-	change_begin(&change, ctl, argv);
+	nodelist_change_begin(&change, ctl, argv);
 	if (argc - optind < 2)
 		vcsctl_usage(ctl, usage);
-	args.nodeid = change_find_node(&change, argv[optind]);
+	args.nodeid = resolve_node_or_exit(&change, argv[optind]);
 	while (++optind < argc)
 		parse_node_setting(ctl, &args, argv[optind]);
 	if (args.has_fence)
 		ret = load_fence_sections(&change, &args);
-	ret = ret ?: change_apply(&change, update_node_in_nodelist, &args);
+	ret = ret ?: nodelist_change_apply(&change, update_node_in_nodelist, &args);
 	if (!ret)
 		print_changed_node_settings(&change, &args);
 	json_decref(args.fence);
-	return change_end(&change, ret);
+	return nodelist_change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_node_set = {
@@ -772,18 +772,18 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 
 	while (vcsctl_getopt(ctl, argc, argv, "f", options) != -1)
 		force = true;
-	change_begin(&change, ctl, argv);
+	nodelist_change_begin(&change, ctl, argv);
 	if (optind < argc)
-		return change_end(&change, vcsctl_fail(VCSCTL_UNKNOWN,
-						       "cluster \"%s\" not found in %s",
-						       argv[optind], CONF_DIR));
+		return nodelist_change_end(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+								"cluster \"%s\" not found in %s",
+								argv[optind], CONF_DIR));
 	/*
 	 * Complete any interrupted key rotation, then start a new one. The key of the interrupted
 	 * rotation cannot be kept, because a node that has since been removed may know that key.
 	 */
-	ret = change_apply(&change, drop_old_key_from_nodelist, &force) ?:
-	      change_apply(&change, add_new_key_to_nodelist, NULL) ?:
-	      change_apply(&change, drop_old_key_from_nodelist, &force);
+	ret = nodelist_change_apply(&change, drop_old_key_from_nodelist, &force) ?:
+	      nodelist_change_apply(&change, add_new_key_to_nodelist, NULL) ?:
+	      nodelist_change_apply(&change, drop_old_key_from_nodelist, &force);
 	if (!ret)
 		change_printf(&change, "%s has a new key, and no longer accepts the old one.\n",
 			      change.conf.cluster);
@@ -792,7 +792,7 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 			change_printf(&change,
 				      "%s cannot rejoin until it has a current copy of %s.\n",
 				      get_node_label(&change, node->nodeid), CONF_DIR);
-	return change_end(&change, ret);
+	return nodelist_change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_key_rotate = {

@@ -179,17 +179,17 @@ static int run_gfs2_jadd(struct filesystem *fs, unsigned int missing, unsigned i
 	return err;
 }
 
-static void journals_report_count_error(struct journal_job *job, const struct filesystem *fs,
-					const char *reason)
+static void report_cannot_count_journals(struct journal_job *job, const struct filesystem *fs,
+					 const char *reason)
 {
 	journals_report_error(job, fs,
 			      "cannot count the journals: %s. The filesystem needs %u journals. On a node with a healthy mount, list the existing journals with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
 			      reason, job->needed);
 }
 
-static void journals_report_add_error(struct journal_job *job, const struct filesystem *fs,
-				      unsigned int present, unsigned int mb, const char *reason,
-				      const char *remedy)
+static void report_cannot_add_journals(struct journal_job *job, const struct filesystem *fs,
+				       unsigned int present, unsigned int mb, const char *reason,
+				       const char *remedy)
 {
 	journals_report_error(job, fs,
 			      "cannot add journals: %s. The filesystem has %u journals and needs %u. %s \"gfs2_jadd -j %u -J %u %s\"",
@@ -212,13 +212,13 @@ static void journals_add(struct journal_job *job, struct filesystem *fs, unsigne
 	present = journals_count(fs);
 	job->changed |= present > (int)before;
 	if (present < 0)
-		journals_report_count_error(job, fs, strerror(errno));
+		report_cannot_count_journals(job, fs, strerror(errno));
 	else if (present < (int)job->needed && err == ENOENT)
-		journals_report_add_error(job, fs, present, mb, "gfs2_jadd is not installed",
-					  "Install gfs2-utils, then run");
+		report_cannot_add_journals(job, fs, present, mb, "gfs2_jadd is not installed",
+					   "Install gfs2-utils, then run");
 	else if (present < (int)job->needed)
-		journals_report_add_error(job, fs, present, mb, "gfs2_jadd failed",
-					  "Check the free space, then run");
+		report_cannot_add_journals(job, fs, present, mb, "gfs2_jadd failed",
+					   "Check the free space, then run");
 }
 
 static void journals_try_add(struct journal_job *job, struct filesystem *fs, unsigned int present)
@@ -229,12 +229,12 @@ static void journals_try_add(struct journal_job *job, struct filesystem *fs, uns
 
 	if (error) {
 		snprintf(reason, sizeof(reason), "the journal size cannot be read (%s)", error);
-		journals_report_add_error(job, fs, present, mb, reason,
-					  "To add journals of the minimum size, run");
+		report_cannot_add_journals(job, fs, present, mb, reason,
+					   "To add journals of the minimum size, run");
 	} else if (fs->read_only) {
-		journals_report_add_error(job, fs, present, mb,
-					  "this node has a read-only or spectator mount",
-					  "On a node with a writable mount, run");
+		report_cannot_add_journals(job, fs, present, mb,
+					   "this node has a read-only or spectator mount",
+					   "On a node with a writable mount, run");
 	} else {
 		journals_add(job, fs, present, mb);
 	}
@@ -245,13 +245,13 @@ static void filesystem_add_missing_journals(struct journal_job *job, struct file
 	int present;
 
 	if (!gfs2_mounts_find(record_mount_point_if_match, fs)) {
-		journals_report_count_error(job, fs,
-					    "the filesystem has withdrawn, or another mount covers its mount point");
+		report_cannot_count_journals(job, fs,
+					     "the filesystem has withdrawn, or another mount covers its mount point");
 		return;
 	}
 	present = journals_count(fs);
 	if (present < 0)
-		journals_report_count_error(job, fs, strerror(errno));
+		report_cannot_count_journals(job, fs, strerror(errno));
 	else if (present < (int)job->needed)
 		journals_try_add(job, fs, present);
 }

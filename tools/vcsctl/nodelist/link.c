@@ -62,7 +62,7 @@ static int add_link_to_nodelist(struct change *change, struct nodelist *nodelist
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s was removed concurrently; run the command without it",
 					   get_node_label(change, args->nodes[i].nodeid));
-		ret = change_set_link(change, nodelist, node, args->link, &args->nodes[i].addr);
+		ret = set_link_address(change, nodelist, node, args->link, &args->nodes[i].addr);
 	}
 	nodelist_for_each(node, nodelist)
 		if (!ret && node->links.addr[args->link].family &&
@@ -81,7 +81,7 @@ static void parse_node_link_arg(struct change *change, struct link_add_args *arg
 	if (!address || !link_addr_parse(&args->nodes[args->nr].addr, address + 1))
 		vcsctl_usage(change->ctl, "invalid argument \"%s\"; expected NODE=ADDRESS", text);
 	*address = '\0';
-	nodeid = change_find_node(change, text);
+	nodeid = resolve_node_or_exit(change, text);
 	for (size_t i = 0; i < args->nr; i++)
 		if (args->nodes[i].nodeid == nodeid)
 			vcsctl_usage(change->ctl, "%s is named twice; add one link at a time",
@@ -100,7 +100,7 @@ static void print_added_link(const struct change *change, unsigned int link)
 		if (node->state == VCS_NODELIST_ACTIVE && !node->links.addr[link].family)
 			change_printf(change, "%s has no address on link %u.\n",
 				      get_node_label(change, node->nodeid), link);
-	change_print_offline_nodes(change, 0);
+	report_offline_nodes(change, 0);
 }
 
 static int link_add_main(struct vcsctl *ctl, int argc, char **argv)
@@ -113,15 +113,15 @@ static int link_add_main(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES + 1)
 		vcsctl_usage(ctl, usage);
-	change_begin(&change, ctl, argv);
+	nodelist_change_begin(&change, ctl, argv);
 	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES)
 		vcsctl_usage(ctl, usage);
 	while (optind < argc)
 		parse_node_link_arg(&change, &args, argv[optind++]);
-	ret = change_apply(&change, add_link_to_nodelist, &args);
+	ret = nodelist_change_apply(&change, add_link_to_nodelist, &args);
 	if (!ret)
 		print_added_link(&change, args.link);
-	return change_end(&change, ret);
+	return nodelist_change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_link_add = {
@@ -172,7 +172,7 @@ static int refuse_to_remove_last_link(struct change *change, uint32_t nodeid, un
 /*
  * Fail if any node replies to ping on @link but on no other link. The kernel's link states are not
  * enough, because they cover only inbound packets. The pings can take seconds, so they are sent
- * only once, outside the retry loop of change_apply().
+ * only once, outside the retry loop of nodelist_change_apply().
  */
 static int check_another_link_works(struct change *change, unsigned int link)
 {
@@ -213,7 +213,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_usage(ctl,
 			     "link 0 identifies the nodes and cannot be removed; to change it, see \"vcsctl node set -h\"");
 	argv[argc - 1] = NULL;
-	change_begin(&change, ctl, argv);
+	nodelist_change_begin(&change, ctl, argv);
 	nodelist_for_each(node, &change.nodelist)
 		exists |= node->links.addr[link].family;
 	if (argv[optind])
@@ -224,12 +224,12 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 				  change.conf.cluster, link);
 	else
 		ret = check_another_link_works(&change, link) ?:
-		      change_apply(&change, remove_link_from_nodelist, &link);
+		      nodelist_change_apply(&change, remove_link_from_nodelist, &link);
 	if (!ret) {
 		change_printf(&change, "Removed link %u from %s.\n", link, change.conf.cluster);
-		change_print_offline_nodes(&change, 0);
+		report_offline_nodes(&change, 0);
 	}
-	return change_end(&change, ret);
+	return nodelist_change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_link_remove = {
@@ -283,7 +283,7 @@ static int cluster_set_main(struct vcsctl *ctl, int argc, char **argv)
 		timeout_ms = vcsctl_parse_number(ctl, "number of milliseconds", value, 1,
 						 VCS_FAILURE_TIMEOUT_MAX_MS);
 	argv[argc - 1] = NULL;
-	change_begin(&change, ctl, argv);
+	nodelist_change_begin(&change, ctl, argv);
 	if (argv[optind])
 		ret = vcsctl_fail(VCSCTL_UNKNOWN, "cluster \"%s\" not found in %s", argv[optind],
 				  CONF_DIR);
@@ -292,7 +292,7 @@ static int cluster_set_main(struct vcsctl *ctl, int argc, char **argv)
 				  "%s fences with reservations, and the watchdog lease limits the failure timeout; specify at most %d ms",
 				  change.conf.cluster, VCS_RESERVE_DETECTION_MAX_MS);
 	else
-		ret = change_apply(&change, set_timeout_in_nodelist, &timeout_ms);
+		ret = nodelist_change_apply(&change, set_timeout_in_nodelist, &timeout_ms);
 	if (!ret && timeout_ms)
 		change_printf(&change,
 			      "The failure timeout of %s is now %u ms.\n",
@@ -301,8 +301,8 @@ static int cluster_set_main(struct vcsctl *ctl, int argc, char **argv)
 		change_printf(&change, "%s now uses the timing from %s.\n", change.conf.cluster,
 			      change.conf.path);
 	if (!ret)
-		change_print_offline_nodes(&change, 0);
-	return change_end(&change, ret);
+		report_offline_nodes(&change, 0);
+	return nodelist_change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_cluster_set = {

@@ -216,7 +216,7 @@ bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist)
 #define CHANGE_PROGRESS_MS	3000
 #define CHANGE_QUORUM_WAIT_MS	2000	/* how long to wait for quorum before failing */
 
-static int change_reload_nodelist(struct change *change)
+static int reload_nodelist(struct change *change)
 {
 	nodelist_free(&change->nodelist);
 	if (nodelist_get(change->ctl, change->conf.cluster, &change->nodelist))
@@ -255,7 +255,7 @@ static int check_initial_nodelist_is_complete(const struct change *change)
 						 "the running cluster's nodelist", &list);
 }
 
-void change_begin(struct change *change, struct vcsctl *ctl, char **argv)
+void nodelist_change_begin(struct change *change, struct vcsctl *ctl, char **argv)
 {
 	const char *cluster = argv[optind] && arg_is_cluster_name_or_path(argv[optind]) ?
 			      argv[optind++] : NULL;
@@ -264,7 +264,7 @@ void change_begin(struct change *change, struct vcsctl *ctl, char **argv)
 	memset(change, 0, sizeof(*change));
 	change->ctl = ctl;
 	conf_locate(&change->conf, cluster);
-	ret = conf_load(&change->conf) ?: change_reload_nodelist(change) ?:
+	ret = conf_load(&change->conf) ?: reload_nodelist(change) ?:
 	      check_initial_nodelist_is_complete(change);
 	change->base_version = change->nodelist.config_version +
 			       change->nodelist.config_version % 2;
@@ -273,7 +273,7 @@ void change_begin(struct change *change, struct vcsctl *ctl, char **argv)
 				  "this node cannot store a new nodelist, because its cluster service is not running; run \"systemctl start vcs@%s\" on every node",
 				  change->conf.cluster);
 	if (ret)
-		exit(change_end(change, ret));
+		exit(nodelist_change_end(change, ret));
 }
 
 const char *get_node_label(const struct change *change, uint32_t nodeid)
@@ -281,20 +281,20 @@ const char *get_node_label(const struct change *change, uint32_t nodeid)
 	return node_label(change->ctl, change->conf.path, nodeid);
 }
 
-uint32_t change_find_node(struct change *change, const char *name)
+uint32_t resolve_node_or_exit(struct change *change, const char *name)
 {
 	const struct nodelist_entry *node;
 	uint32_t nodeid;
 	int ret = node_resolve(change->ctl, change->conf.path, name, &nodeid);
 
 	if (ret)
-		exit(change_end(change, ret));
+		exit(nodelist_change_end(change, ret));
 	node = nodelist_find(&change->nodelist, nodeid);
 	if (!node || node->state == VCS_NODELIST_TOMBSTONE)
-		exit(change_end(change,
-				vcsctl_fail(VCSCTL_UNKNOWN,
-					    "%s has no node \"%s\"; it was already removed, or was never added",
-					    change->conf.cluster, name)));
+		exit(nodelist_change_end(change,
+					 vcsctl_fail(VCSCTL_UNKNOWN,
+						     "%s has no node \"%s\"; it was already removed, or was never added",
+						     change->conf.cluster, name)));
 	return nodeid;
 }
 
@@ -303,7 +303,7 @@ bool node_is_in_view(struct change *change, uint32_t nodeid)
 	return vcsctl_is_member(change->ctl, change->conf.cluster, nodeid);
 }
 
-int change_get_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections)
+int get_current_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections)
 {
 	if (change->nodelist.stored_version >= (int64_t)change->nodelist.config_version)
 		return fence_sections_export(&change->conf, nodeid, sections);
@@ -312,8 +312,8 @@ int change_get_fence_sections(const struct change *change, uint32_t nodeid, json
 			   change->conf.cluster);
 }
 
-void change_attach_fence_sections(const struct change *change, struct nodelist *nodelist,
-				  uint32_t nodeid, json_t *sections)
+void attach_fence_sections(const struct change *change, struct nodelist *nodelist,
+			   uint32_t nodeid, json_t *sections)
 {
 	uint64_t at = json_integer_value(nodelist_user_data_get(nodelist, nodeid, "at"));
 
@@ -338,8 +338,8 @@ static struct link_addr nodelist_entry_link_addr(const struct nodelist_entry *no
 }
 
 /* Fail if link @link of @node has the same address as any other link in @nodelist. */
-static int change_check_address_is_unique(struct change *change, const struct nodelist *nodelist,
-					  const struct nodelist_entry *node, unsigned int link)
+static int check_address_is_unique(struct change *change, const struct nodelist *nodelist,
+				   const struct nodelist_entry *node, unsigned int link)
 {
 	const struct link_addr addr = nodelist_entry_link_addr(node, link);
 	const struct nodelist_entry *other;
@@ -360,8 +360,8 @@ static int change_check_address_is_unique(struct change *change, const struct no
 	return VCSCTL_OK;
 }
 
-int change_set_address(struct change *change, struct nodelist *nodelist,
-		       struct nodelist_entry *node, const char *address)
+int set_node_address(struct change *change, struct nodelist *nodelist,
+		     struct nodelist_entry *node, const char *address)
 {
 	struct link_addr addr;
 
@@ -369,14 +369,14 @@ int change_set_address(struct change *change, struct nodelist *nodelist,
 		return vcsctl_fail(VCSCTL_USAGE, "\"%s\" is not a valid IP address", address);
 	node->family = addr.family;
 	node->addr = addr.addr;
-	return change_check_address_is_unique(change, nodelist, node, 0);
+	return check_address_is_unique(change, nodelist, node, 0);
 }
 
-int change_set_link(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
-		    unsigned int link, const struct link_addr *addr)
+int set_link_address(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
+		     unsigned int link, const struct link_addr *addr)
 {
 	node->links.addr[link] = *addr;
-	return change_check_address_is_unique(change, nodelist, node, link);
+	return check_address_is_unique(change, nodelist, node, link);
 }
 
 int prompt_to_confirm_nodes_off(void)
@@ -459,7 +459,7 @@ static int check_members_stored_nodelist(struct change *change)
 	return VCSCTL_OK;
 }
 
-static int change_submit_nodelist(struct change *change, struct nodelist *next)
+static int submit_nodelist(struct change *change, struct nodelist *next)
 {
 	const struct vcs_error *e = vcs_client_error(change->ctl->client);
 	const struct nodelist *cur = &change->nodelist;
@@ -513,7 +513,7 @@ static int change_submit_nodelist(struct change *change, struct nodelist *next)
 	}
 }
 
-static int change_try_apply(struct change *change, change_edit_fn edit, void *arg)
+static int nodelist_change_try_apply(struct change *change, change_edit_fn edit, void *arg)
 {
 	const struct nodelist *cur = &change->nodelist;
 	struct nodelist next;
@@ -553,19 +553,19 @@ static int change_try_apply(struct change *change, change_edit_fn edit, void *ar
 			next.user_data = nodelist_make_pruned_user_data(cur);
 			ret = edit(change, &next, arg);
 		}
-		ret = ret ?: change_submit_nodelist(change, &next);
+		ret = ret ?: submit_nodelist(change, &next);
 	}
 	nodelist_free(&next);
 	return ret;
 }
 
-int change_apply(struct change *change, change_edit_fn edit, void *arg)
+int nodelist_change_apply(struct change *change, change_edit_fn edit, void *arg)
 {
 	bool reported = false;
 	int ret;
 
 	change->start_ms = now_ms();
-	while ((ret = change_reload_nodelist(change) ?: change_try_apply(change, edit, arg)) ==
+	while ((ret = reload_nodelist(change) ?: nodelist_change_try_apply(change, edit, arg)) ==
 	       CHANGE_RETRY) {
 		if (now_ms() - change->start_ms > CHANGE_TIMEOUT_S * 1000)
 			return vcsctl_fail(VCSCTL_TIMEOUT,
@@ -581,7 +581,7 @@ int change_apply(struct change *change, change_edit_fn edit, void *arg)
 	return ret;
 }
 
-static void change_print_json(const struct change *change)
+static void print_nodelist_as_json(const struct change *change)
 {
 	const struct nodelist *nodelist = &change->nodelist;
 	json_t *nodes = json_array(), *entry, *all;
@@ -604,7 +604,7 @@ static void change_print_json(const struct change *change)
 	json_decref(all);
 }
 
-void change_print_offline_nodes(const struct change *change, uint32_t except)
+void report_offline_nodes(const struct change *change, uint32_t except)
 {
 	const struct nodelist_entry *node;
 
@@ -616,10 +616,10 @@ void change_print_offline_nodes(const struct change *change, uint32_t except)
 				      get_node_label(change, node->nodeid));
 }
 
-int change_end(struct change *change, int ret)
+int nodelist_change_end(struct change *change, int ret)
 {
 	if (!ret && change->ctl->json)
-		change_print_json(change);
+		print_nodelist_as_json(change);
 	nodelist_free(&change->nodelist);
 	conf_free(&change->conf);
 	return ret;

@@ -102,7 +102,7 @@ struct change {
 	uint64_t expected_version;
 	bool force;			/* submit the change even without quorum */
 	bool was_forced;		/* the kernel has accepted a forced change */
-	uint64_t start_ms;		/* when change_apply() was called */
+	uint64_t start_ms;		/* when nodelist_change_apply() was called */
 	char wait_reason[512];
 };
 
@@ -113,14 +113,14 @@ typedef int (*change_edit_fn)(struct change *change, struct nodelist *nodelist, 
  * Start a change. If argv[optind] names a cluster, use that cluster and advance optind. Exits
  * unless this node has joined the cluster and can store nodelists.
  */
-void change_begin(struct change *change, struct vcsctl *ctl, char **argv);
+void nodelist_change_begin(struct change *change, struct vcsctl *ctl, char **argv);
 /* Apply @edit until the change is committed and stored by every member. Returns an exit code. */
-int change_apply(struct change *change, change_edit_fn edit, void *arg);
+int nodelist_change_apply(struct change *change, change_edit_fn edit, void *arg);
 /* Free @change and return @ret. With --json, first print the nodelist if @ret is 0. */
-int change_end(struct change *change, int ret);
+int nodelist_change_end(struct change *change, int ret);
 
 /* Returns the ID of the node with the given name, address or ID. Exits if there is no such node. */
-uint32_t change_find_node(struct change *change, const char *name);
+uint32_t resolve_node_or_exit(struct change *change, const char *name);
 /* Returns the node's name for messages; see node_label(). */
 const char *get_node_label(const struct change *change, uint32_t nodeid);
 bool node_is_in_view(struct change *change, uint32_t nodeid);
@@ -128,21 +128,21 @@ bool node_is_in_view(struct change *change, uint32_t nodeid);
  * Read the fence.conf sections of @nodeid with fence_sections_export(). Fails if the local
  * fence.conf may be outdated. Returns an exit code.
  */
-int change_get_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections);
+int get_current_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections);
 /* Attach a node's fence.conf sections to @nodelist for distribution; see config/edit.h. */
-void change_attach_fence_sections(const struct change *change, struct nodelist *nodelist,
-				  uint32_t nodeid, json_t *sections);
+void attach_fence_sections(const struct change *change, struct nodelist *nodelist,
+			   uint32_t nodeid, json_t *sections);
 /* Validate @address and assign it to @node. Returns an exit code. */
-int change_set_address(struct change *change, struct nodelist *nodelist,
-		       struct nodelist_entry *node, const char *address);
+int set_node_address(struct change *change, struct nodelist *nodelist,
+		     struct nodelist_entry *node, const char *address);
 /* Assign @addr to @link (1 to 3) of @node. Fails if @addr is in use. Returns an exit code. */
-int change_set_link(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
-		    unsigned int link, const struct link_addr *addr);
+int set_link_address(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
+		     unsigned int link, const struct link_addr *addr);
 /* Ask the administrator to confirm that all missing nodes are powered off. Returns an exit code. */
 int prompt_to_confirm_nodes_off(void);
 /* Like printf(), but silent with --json. */
 void change_printf(const struct change *change, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
-void change_print_offline_nodes(const struct change *change, uint32_t except);
+void report_offline_nodes(const struct change *change, uint32_t except);
 
 #endif

@@ -225,7 +225,7 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 	change->force = true;
 	ret = override_verify_nodes_off(change->ctl, change->conf.path, missing->nodeids,
 					missing->nr) ?:
-	      change_apply(change, revoke_missing_node_votes, missing) ?:
+	      nodelist_change_apply(change, revoke_missing_node_votes, missing) ?:
 	      confirm_missing_node_fences(change, missing);
 	if (!ret)
 		print_rejoin_instructions(change, missing);
@@ -249,11 +249,11 @@ static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
 		yes = true;
 	if (optind == argc)
 		vcsctl_usage(ctl, usage);
-	change_begin(&change, ctl, argv);
+	nodelist_change_begin(&change, ctl, argv);
 	if (optind == argc)
 		vcsctl_usage(ctl, usage);
 	while (optind < argc) {
-		nodeid = change_find_node(&change, argv[optind++]);
+		nodeid = resolve_node_or_exit(&change, argv[optind++]);
 		if (nodeid == change.nodelist.self)
 			vcsctl_usage(ctl,
 				     "%s is the local node; specify only nodes that are powered off",
@@ -263,7 +263,7 @@ static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
 		missing.votes[missing.nr] = nodelist_find(&change.nodelist, nodeid)->votes;
 		missing.nodeids[missing.nr++] = nodeid;
 	}
-	return change_end(&change, force_quorum(&change, &missing, yes));
+	return nodelist_change_end(&change, force_quorum(&change, &missing, yes));
 }
 
 const struct vcsctl_cmd cmd_quorum_force = {

@@ -305,8 +305,8 @@ int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
  * If the kernel gets no list, a joining node does not get access to the disks, and a member keeps
  * its old list.
  */
-static void put_stored_disk_list_attr(struct vcsctl *ctl, const struct conf *conf,
-				      const struct nodelist *nodelist)
+static void put_disk_list_if_digest_matches(struct vcsctl *ctl, const struct conf *conf,
+					    const struct nodelist *nodelist)
 {
 	if (!conf->disks || nodelist->config_version % 2)
 		return;
@@ -337,7 +337,7 @@ static enum store_result store_nodelist_and_notify_kernel(struct vcsctl *ctl, st
 	vcsctl_begin_request(ctl, VCS_CMD_NODELIST_STORED);
 	vcsctl_put_string(ctl, VCS_A_CLUSTER, conf->cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
-	put_stored_disk_list_attr(ctl, conf, nodelist);
+	put_disk_list_if_digest_matches(ctl, conf, nodelist);
 	/* Ignore the errors that mean the nodelist has changed again or this node has left. */
 	err = vcs_client_call(ctl->client, NULL, NULL);
 	if (!err || err == -ESTALE || err == -ENOTCONN || err == -ENOENT)

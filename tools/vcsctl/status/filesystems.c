@@ -20,7 +20,7 @@ struct mount_search {
 	char path[256];
 };
 
-static bool mount_save_path_if_match(const struct gfs2_mount *mount, void *arg)
+static bool copy_mount_point_if_match(const struct gfs2_mount *mount, void *arg)
 {
 	struct mount_search *search = arg;
 
@@ -131,7 +131,7 @@ static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 		json_object_set_new(fs, "state", json_string("withdrawn"));
 	snprintf(path, sizeof(path), "%s/id", dir);
 	if (file_read_devno(&search.dev, path) &&
-	    gfs2_mounts_find(mount_save_path_if_match, &search))
+	    gfs2_mounts_find(copy_mount_point_if_match, &search))
 		json_object_set_new(fs, "mount_point", json_string(search.path));
 }
 

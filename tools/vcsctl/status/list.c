@@ -99,7 +99,7 @@ static json_t *get_listeners_with_members(struct vcsctl *ctl, const char *name)
 	json_t *groups = vcsctl_dump(ctl, VCS_CMD_GET_GROUP, name);
 
 	vcsctl_sort_by_nodeid(groups);
-	node_set_json_names(ctl, name, groups, "nodeid", "name");
+	add_node_names_to_json(ctl, name, groups, "nodeid", "name");
 	listeners_add_members(listeners, groups);
 	json_decref(groups);
 	return listeners;

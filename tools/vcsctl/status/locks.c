@@ -266,7 +266,7 @@ static void dlm_parse_lockspace(const struct locks *locks, const char *lockspace
 	}
 }
 
-static void locks_add_dlm_info(const struct locks *locks)
+static void locks_annotate_from_dlm(const struct locks *locks)
 {
 	const char *name;
 	char path[128];
@@ -481,11 +481,11 @@ static void locks_add_pids_and_names(const struct locks *locks)
 		}
 		lock_add_command_names(lock, "holders", locks->local);
 		lock_add_command_names(lock, "waiters", locks->local);
-		node_set_json_name(locks->ctl, locks->cluster, lock, "master", "master_name");
-		node_set_json_names(locks->ctl, locks->cluster, json_object_get(lock, "holders"),
-				    "nodeid", "name");
-		node_set_json_names(locks->ctl, locks->cluster, json_object_get(lock, "waiters"),
-				    "nodeid", "name");
+		add_node_name_to_json(locks->ctl, locks->cluster, lock, "master", "master_name");
+		add_node_names_to_json(locks->ctl, locks->cluster, json_object_get(lock, "holders"),
+				       "nodeid", "name");
+		add_node_names_to_json(locks->ctl, locks->cluster, json_object_get(lock, "waiters"),
+				       "nodeid", "name");
 	}
 }
 
@@ -550,7 +550,7 @@ static void format_holders(const json_t *lock, int64_t local, char *text, size_t
 		snprintf(text, size, "-");
 }
 
-static void lock_format_file(const json_t *lock, char *text, size_t size)
+static void format_locked_file(const json_t *lock, char *text, size_t size)
 {
 	int64_t start = vcs_json_int(lock, "start"), end = vcs_json_int(lock, "end");
 	const char *path = vcs_json_str(lock, "path");
@@ -591,7 +591,7 @@ static void locks_print(const struct locks *locks)
 	size_t i;
 
 	json_array_foreach(locks->all, i, lock) {
-		lock_format_file(lock, file, sizeof(file));
+		format_locked_file(lock, file, sizeof(file));
 		format_holders(lock, locks->local, holders, sizeof(holders));
 		held_remotely |= lock_is_held_remotely(lock, locks->local);
 		format_processes(json_object_get(lock, "waiters"), locks->local, waiters,
@@ -661,7 +661,7 @@ static int lock_list_main(struct vcsctl *ctl, int argc, char **argv)
 	if (!ctl->json && print_recovering_lockspaces(&locks))
 		return VCSCTL_OK;
 	locks_collect_glocks(&locks);
-	locks_add_dlm_info(&locks);
+	locks_annotate_from_dlm(&locks);
 	if (json_array_size(locks.lockspaces))
 		locks_collect_posix(&locks);
 	locks_add_pids_and_names(&locks);

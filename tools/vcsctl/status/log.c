@@ -82,7 +82,7 @@ static json_t *log_select_new_entries(const struct log_reader *reader, const jso
 		    (reader->nodeid && vcs_json_int(entry, "nodeid") != reader->nodeid) ||
 		    log_entry_time(entry) < reader->since)
 			continue;
-		node_set_json_name(reader->ctl, reader->cluster, entry, "nodeid", "name");
+		add_node_name_to_json(reader->ctl, reader->cluster, entry, "nodeid", "name");
 		json_array_append(matches, entry);
 	}
 	return matches;
@@ -135,8 +135,8 @@ static bool log_was_restarted(const struct log_reader *reader, const json_t *log
 	return seq < reader->last_seq;
 }
 
-static void log_print_lost_entry_count(const struct log_reader *reader, const json_t *log,
-				       int64_t newest)
+static void report_lost_log_entries(const struct log_reader *reader, const json_t *log,
+				    int64_t newest)
 {
 	int64_t lost = newest - reader->last_seq;
 	const json_t *entry;
@@ -161,7 +161,7 @@ void log_print_new(struct log_reader *reader, const json_t *log)
 	if (log_was_restarted(reader, log))
 		reader->last_seq = 0;
 	if (reader->last_seq)
-		log_print_lost_entry_count(reader, log, vcs_json_int(newest, "log_seq"));
+		report_lost_log_entries(reader, log, vcs_json_int(newest, "log_seq"));
 	entries = log_select_new_entries(reader, log);
 	if (reader->ctl->json) {
 		json_array_foreach(entries, i, entry) {

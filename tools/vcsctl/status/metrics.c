@@ -155,7 +155,7 @@ static void print_sample(FILE *out, const struct metric *metric,
 	fprintf(out, "} %g\n", value);
 }
 
-static void print_metadata(FILE *out, const char *name, const char *help)
+static void print_metric_header(FILE *out, const char *name, const char *help)
 {
 	fprintf(out, "# TYPE %s gauge\n# HELP %s %s\n", name, name, help);
 }
@@ -164,7 +164,7 @@ static void print_metadata(FILE *out, const char *name, const char *help)
  * Returns the JSON objects, such as nodes or links, that each yield one sample of @metric, or NULL
  * if the dump fails. A failure is not reported, because this node may just have left the cluster.
  */
-static json_t *metric_collect_objects(struct vcsctl *ctl, const struct metric *metric,
+static json_t *collect_metric_sources(struct vcsctl *ctl, const struct metric *metric,
 				      const json_t *cluster)
 {
 	json_t *nodes, *links;
@@ -185,7 +185,7 @@ static void print_metric(FILE *out, struct vcsctl *ctl,
 	json_t *objects;
 	size_t i, k;
 
-	print_metadata(out, metric->name, metric->help);
+	print_metric_header(out, metric->name, metric->help);
 	json_array_foreach(clusters, i, cluster) {
 		if (metric->dump_cmd == VCS_CMD_GET_CLUSTER) {
 			print_sample(out, metric, cluster, cluster);
@@ -193,7 +193,7 @@ static void print_metric(FILE *out, struct vcsctl *ctl,
 		}
 		if (!*vcs_json_str(cluster, "state"))
 			continue;
-		objects = metric_collect_objects(ctl, metric, cluster);
+		objects = collect_metric_sources(ctl, metric, cluster);
 		json_array_foreach(objects, k, object)
 			print_sample(out, metric, cluster, object);
 		json_decref(objects);
@@ -246,10 +246,10 @@ static void metrics_print(struct vcsctl *ctl, FILE *out)
 	add_configured_clusters(clusters);
 	for (i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
 		print_metric(out, ctl, &metrics[i], clusters);
-	print_metadata(out, "vcs_fence_test_failed",
-		       "Whether the daily fence device test failed or fence.conf is invalid.");
+	print_metric_header(out, "vcs_fence_test_failed",
+			    "Whether the daily fence device test failed or fence.conf is invalid.");
 	fprintf(out, "vcs_fence_test_failed %d\n", fence_test_has_failed());
-	print_metadata(out, "vcs_version", "Installed version; the value is always 1.");
+	print_metric_header(out, "vcs_version", "Installed version; the value is always 1.");
 	fprintf(out, "vcs_version{version=\"" VCS_VERSION "\"} 1\n# EOF\n");
 	json_decref(clusters);
 }

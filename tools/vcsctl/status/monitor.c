@@ -97,7 +97,7 @@ static void print_event(const struct monitor *m, json_t *event)
 	reason = cluster_state_reason(event);
 	text = vcs_json_str(event, "text");
 	if (m->ctl->json) {
-		node_set_json_name(m->ctl, cluster, event, "nodeid", "name");
+		add_node_name_to_json(m->ctl, cluster, event, "nodeid", "name");
 		json_dumpf(event, stdout, JSON_COMPACT);
 	} else {
 		printf("%s  %s  %-*s  ",
@@ -297,7 +297,7 @@ static void monitor_on_module_load(struct monitor *m)
 		exit(vcsctl_fail_error(&e));
 }
 
-static void monitor_check_module_reload(struct monitor *m)
+static void monitor_detect_module_reload(struct monitor *m)
 {
 	int ret = vcs_watch_dispatch(m->watch);
 
@@ -323,7 +323,7 @@ static void monitor_resync(struct monitor *m)
 		json_decref(clusters);
 		return;
 	}
-	monitor_check_module_reload(m);
+	monitor_detect_module_reload(m);
 	if (m->ctl->client)
 		exit(vcsctl_fail_error(&e));
 }
@@ -343,7 +343,7 @@ static int monitor_loop(struct monitor *m)
 					   strerror(errno));
 		if (monitor_dispatch(m))
 			return vcsctl_fail(VCSCTL_ERROR, "cannot receive events from the kernel");
-		monitor_check_module_reload(m);
+		monitor_detect_module_reload(m);
 		if (m->resync_reason)
 			monitor_resync(m);
 		/*

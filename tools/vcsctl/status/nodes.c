@@ -235,8 +235,8 @@ const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t 
 	return state;
 }
 
-static void node_set_absent_state(json_t *node, const json_t *cluster, const json_t *log,
-				  const json_t *fences)
+static void annotate_absent_node(json_t *node, const json_t *cluster, const json_t *log,
+				 const json_t *fences)
 {
 	uint32_t nodeid = vcs_json_int(node, "nodeid");
 	const json_t *entry = log_find_absence_reason(log, nodeid);
@@ -282,12 +282,12 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	json_array_foreach(nodes, i, node) {
 		nodeid = vcs_json_int(node, "nodeid");
 		in_view = json_object_get(node, "node_state");
-		node_set_json_name(ctl, name, node, "nodeid", "name");
+		add_node_name_to_json(ctl, name, node, "nodeid", "name");
 		json_object_set_new(node, "in_view", json_boolean(in_view));
 		json_object_set_new(node, "local",
 				    json_boolean(nodeid == vcs_json_int(cluster, "local_node")));
 		if (!in_view)
-			node_set_absent_state(node, cluster, log, fences);
+			annotate_absent_node(node, cluster, log, fences);
 	}
 	return nodes;
 }

@@ -130,7 +130,7 @@ static void summary_collect_guests(struct summary *s, const json_t *listeners)
 			continue;
 		s->guest_list = guestd_request_guest_list(GUESTD_TIMEOUT_S);
 		s->guest_errno = s->guest_list ? 0 : errno;
-		guest_list_add_host_names(s->ctl, s->guest_list);
+		add_host_names_to_guest_list(s->ctl, s->guest_list);
 	}
 }
 
@@ -167,7 +167,7 @@ static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool v
 	s.fence_methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD, name, &e);
 	s.nodes = nodes_collect(ctl, cluster, s.log, s.fences);
 	stall_find_cause(ctl, cluster);
-	node_set_json_name(ctl, name, cluster, "local_node", "name");
+	add_node_name_to_json(ctl, name, cluster, "local_node", "name");
 	if (cluster_in_state(cluster, "member"))
 		json_object_set_new(cluster, "present_votes",
 				    json_integer(count_present_votes(s.nodes)));

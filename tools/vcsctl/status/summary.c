@@ -68,7 +68,7 @@ static const char *cluster_name(const struct summary *s)
 	return vcs_json_str(s->cluster, "cluster");
 }
 
-static const char *object_node_label(const struct summary *s, const json_t *object)
+static const char *node_label_from_json(const struct summary *s, const json_t *object)
 {
 	return node_label(s->ctl, cluster_name(s), vcs_json_int(object, "nodeid"));
 }
@@ -243,9 +243,9 @@ static void print_node_problem(const struct summary *s, const char *label, const
 	else
 		text_append(text, "no heartbeats received");
 	if (node_in_state(node, "unknown"))
-		print_field(s, label, "%s: %s", object_node_label(s, node), text);
+		print_field(s, label, "%s: %s", node_label_from_json(s, node), text);
 	else
-		print_field(s, label, "%s (%s): %s", object_node_label(s, node),
+		print_field(s, label, "%s (%s): %s", node_label_from_json(s, node),
 			    vcs_json_str(node, "node_state"), text);
 }
 
@@ -418,7 +418,7 @@ static void print_pending_fence(const struct summary *s, const json_t *fence)
 {
 	char text[FIELD_MAX] = "", age[32];
 
-	text_append(text, "%s is NOT fenced yet, pending for %s", object_node_label(s, fence),
+	text_append(text, "%s is NOT fenced yet, pending for %s", node_label_from_json(s, fence),
 		    age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)));
 	append_fence_progress(s, text, fence);
 	print_field(s, "", "%s", text);
@@ -616,7 +616,8 @@ static bool advise_on_wait_cause(const struct summary *s, const char *cause, cha
 		return *stall_remedy(s->ctl, cluster_name(s), cause, text);
 	text_append(text,
 		    "%s is still running and has not been fenced yet; run \"vcsctl check\" to test the network and the fence devices; "
-		    RUNNING_NODE_REMEDY, object_node_label(s, node), object_node_label(s, node));
+		    RUNNING_NODE_REMEDY, node_label_from_json(s, node),
+		    node_label_from_json(s, node));
 	return true;
 }
 
@@ -775,15 +776,15 @@ static void advise_on_absent_node(const struct summary *s, char *text)
 		if (node_in_state(node, "storage-fenced"))
 			text_append(text,
 				    "reboot %s, then check \"vcsctl log\" to see whether the cluster lets it rejoin",
-				    object_node_label(s, node));
+				    node_label_from_json(s, node));
 		else if (vcs_json_true(node, "outdated"))
 			text_append(text,
 				    "boot %s only when it can reach this node; otherwise it might fence the members",
-				    object_node_label(s, node));
+				    node_label_from_json(s, node));
 		else
 			text_append(text,
 				    "boot %s; if it is already up, run \"vcsctl status\" there",
-				    object_node_label(s, node));
+				    node_label_from_json(s, node));
 		return;
 	}
 }
