@@ -655,7 +655,7 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_lock(&bridge->lock);
 	ub_clear_suspended(&bridge->state);
 	mutex_unlock(&bridge->lock);
-	vcs_provider_recovered(bridge->cluster);
+	vcs_provider_resume(bridge->cluster);
 	return 0;
 }
 

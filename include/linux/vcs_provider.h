@@ -334,7 +334,7 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  * @data: the message; owned by the caller
  * @len: 1 to VCS_MSG_MAX bytes
  *
- * Messages are rejected while the cluster is suspended. After vcs_provider_recovered(), deliver the
+ * Messages are rejected while the cluster is suspended. After vcs_provider_resume(), deliver the
  * messages that were decided during the suspension, in order. If allocation fails, this function
  * retries until it succeeds or this node leaves the cluster.
  *
@@ -502,7 +502,7 @@ void vcs_report_unacked_leave(struct vcs_cluster *cluster);
  *
  * While the cluster is suspended, no listener starts, this node is treated as inquorate, and views
  * and agreed messages are rejected. Running listeners continue. The provider must either call
- * vcs_provider_recovered() or report loss of quorum with vcs_set_quorate(), and must do so before
+ * vcs_provider_resume() or report loss of quorum with vcs_set_quorate(), and must do so before
  * the other nodes can remove this node. Only a member can be suspended; before the first view, use
  * vcs_join_failed().
  *
@@ -512,13 +512,13 @@ void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms,
 		       const char *reason);
 
 /**
- * vcs_provider_recovered() - resume a suspended cluster
+ * vcs_provider_resume() - resume a suspended cluster
  * @cluster: the provider's cluster
  *
  * The suspension itself does not trigger a recovery of any group.
  *
  * Context: Process context. May sleep.
  */
-void vcs_provider_recovered(struct vcs_cluster *cluster);
+void vcs_provider_resume(struct vcs_cluster *cluster);
 
 #endif /* _LINUX_VCS_PROVIDER_H */

@@ -252,9 +252,9 @@ static void provider_call_in_wrong_state_is_refused_test(struct kunit *test)
 
 	vcs_provider_lost(cluster, 0, "test");
 	expect_refusal_logged(test, cluster, "vcs_provider_lost(): not a member (-22)");
-	vcs_provider_recovered(cluster);
+	vcs_provider_resume(cluster);
 	expect_refusal_logged(test, cluster,
-			      "vcs_provider_recovered(): the cluster is not suspended (-22)");
+			      "vcs_provider_resume(): the cluster is not suspended (-22)");
 	KUNIT_EXPECT_EQ(test, -ESTALE, fake_set_quorate(true));
 	expect_refusal_logged(test, cluster, "quorum: reported for a different view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
@@ -265,9 +265,9 @@ static void provider_call_in_wrong_state_is_refused_test(struct kunit *test)
 	fake_add_and_publish(test, 1);
 	vcs_join_failed(cluster, -EPERM, "test");
 	expect_refusal_logged(test, cluster, "vcs_join_failed(): no join in progress (-1)");
-	vcs_provider_recovered(cluster);
+	vcs_provider_resume(cluster);
 	expect_refusal_logged(test, cluster,
-			      "vcs_provider_recovered(): the cluster is not suspended (-22)");
+			      "vcs_provider_resume(): the cluster is not suspended (-22)");
 	fake_add_and_publish(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state transfer for generation 2 from {node 1} is complete");

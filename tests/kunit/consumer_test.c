@@ -346,7 +346,7 @@ static void expect_quorum_reports(struct kunit *test, struct spy *spy)
 	spy_expect(test, spy, "view 1;");
 	vcs_provider_lost(cluster, 0, "test");
 	spy_expect(test, spy, "view 1 inquorate;");
-	vcs_provider_recovered(cluster);
+	vcs_provider_resume(cluster);
 	spy_expect(test, spy, "view 1;");
 	fake_add_and_publish(test, 2);
 	spy_expect(test, spy, "view 2;");

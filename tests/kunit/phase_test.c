@@ -555,7 +555,7 @@ static void lost_provider_blocks_start_test(struct kunit *test)
 	add_spy(test, b, "b", VCS_LEVEL_LOCK);
 	spy_expect(test, b, "");
 	fake_expect_waiting(test, "b", VCS_PHASE_BLOCKED, "provider");
-	vcs_provider_recovered(env->cluster);
+	vcs_provider_resume(env->cluster);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(env->cluster));
 	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
 
@@ -566,7 +566,7 @@ static void lost_provider_blocks_start_test(struct kunit *test)
 			"the provider did not reconnect in time; the other members may continue without this node");
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(env->cluster));
-	vcs_provider_recovered(env->cluster);
+	vcs_provider_resume(env->cluster);
 	spy_expect(test, a, "");
 	spy_expect(test, b, "");
 }
@@ -655,7 +655,7 @@ static void lost_provider_cancels_queued_start_test(struct kunit *test)
 	begin_blocking_stop(test, &fake.unblock);
 	vcs_provider_lost(env->cluster, 0, "test");
 	expect_start_cancelled(test, &fake.unblock, "provider");
-	vcs_provider_recovered(env->cluster);
+	vcs_provider_resume(env->cluster);
 	spy_expect(test, &env->a, "start 2.2 +2;");
 }
 

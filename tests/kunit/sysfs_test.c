@@ -88,7 +88,7 @@ static void cluster_attrs_follow_cluster_state_test(struct kunit *test)
 	expect_attr(test, "local_node", "1\n");
 	vcs_provider_lost(cluster, 0, "its daemon is gone");
 	expect_attr(test, "quorum_reason", "its daemon is gone\n");
-	vcs_provider_recovered(cluster);
+	vcs_provider_resume(cluster);
 	expect_attr(test, "quorum_reason", "test\n");
 	fake_end_cluster(test, cluster);
 	expect_attr(test, "state", "");

@@ -7,7 +7,7 @@
 
 int vcs_listeners_setup(struct vcs_cluster *cluster);
 /* Cancel the timeout work at the end of teardown. Call without cluster.lock. */
-void vcs_listeners_shutdown(struct vcs_cluster *cluster);
+void vcs_listeners_cancel_timeout_work(struct vcs_cluster *cluster);
 
 /* Cancel the queued start() callbacks. Call when the view, quorum or provider state changes. */
 void vcs_listeners_cancel_starts_locked(struct vcs_cluster *cluster);

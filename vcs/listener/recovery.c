@@ -114,7 +114,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
  *
  * The timeout work holds a cluster reference while queued, and requeues itself as long as any
  * listener can time out. The work is never queued once the cluster state is VCS_CLUSTER_LEFT, so
- * vcs_listeners_shutdown() needs to cancel it only once.
+ * vcs_listeners_cancel_timeout_work() needs to cancel it only once.
  */
 
 /*

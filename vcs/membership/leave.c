@@ -390,7 +390,7 @@ static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 	mutex_lock(&vn->lock);
 	left = cluster_try_enter_left_state(cluster, net_exiting);
 	if (left) {
-		vcs_listeners_shutdown(cluster);
+		vcs_listeners_cancel_timeout_work(cluster);
 		vcs_get_admin_ops()->cluster_del(cluster);
 		list_del_init(&cluster->node);
 		vcs_incarnation_del(cluster);

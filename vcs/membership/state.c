@@ -165,10 +165,10 @@ static void cluster_resume_locked(struct vcs_cluster *cluster, const char *func)
 	update_quorate_locked(cluster);
 }
 
-void vcs_provider_recovered(struct vcs_cluster *cluster)
+void vcs_provider_resume(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
 	cluster_resume_locked(cluster, __func__);
 	mutex_unlock(&cluster->lock);
 }
-EXPORT_SYMBOL_GPL(vcs_provider_recovered);
+EXPORT_SYMBOL_GPL(vcs_provider_resume);
