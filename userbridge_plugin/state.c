@@ -102,7 +102,7 @@ int ub_validate_resume_cmd(const struct ub_state *state,
 				    "CLUSTER: not suspended, so RESUME is not allowed; continue with VIEW or QUORATE");
 	if (memcmp(&state->uuid, uuid, sizeof(*uuid)))
 		return ub_set_error(error, VCS_UB_A_UUID, -ESTALE,
-				    "UUID: differs from the kernel's view; send EVICTED if that view's cluster no longer exists");
+				    "UUID: differs from the kernel's cluster UUID; send EVICTED if the old cluster no longer exists");
 	if (state->generation != generation)
 		return ub_set_error(error, VCS_UB_A_GENERATION, -ESTALE,
 				    "GENERATION: differs from the kernel's view; resume with the generation returned by CLAIM, then send any newer views");

@@ -104,12 +104,16 @@ static bool ls_remove_failed_node_addrs(const struct lockspace *ls)
  * Make sure that the journals of failed members will be replayed. Returns false if @ls must wait
  * for the removal of a failed node's address.
  *
- * The DLM reports a node's failure to GFS2 only after the node's address has been removed, and all
- * lockspaces share that address. If another lockspace has lost the node's journal ID, the address
- * cannot be removed until the journals of that lockspace have been replayed. @ls need not wait for
- * the DLM's report if the daemon replays the journals of @ls (safety.rst, S8), or if @ls belongs to
- * lvmlockd. An lvmlockd lockspace is recognized by its name, because the kernel does not show who
- * uses a lockspace.
+ * The DLM keeps one network address per node, which all lockspaces share. It reports a node's
+ * failure to GFS2 only after that address has been removed. Another lockspace can delay the
+ * removal: if the DLM no longer knows the node's journal ID in that lockspace, the address must
+ * stay until that lockspace's journals have been replayed.
+ *
+ * After ADDR_WAIT_MS, @ls continues without the DLM's report in two cases:
+ *
+ * - @ls belongs to a GFS2 filesystem. The daemon then replays the journals (safety.rst, S8).
+ * - @ls belongs to lvmlockd, which has no journals. Such a lockspace is recognized by its name,
+ *   because the kernel does not show who uses a lockspace.
  */
 static bool ls_prepare_journal_recovery(struct lockspace *ls)
 {
