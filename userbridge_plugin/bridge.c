@@ -91,8 +91,8 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 		next = min(next, now + RESEND_MS);
 	/*
 	 * If the tick work is already scheduled to run by @next, leave it alone: the work
-	 * reschedules itself when it runs. But rearm the work if it is overdue, which can happen
-	 * because jiffies stop during system suspend.
+	 * reschedules itself when it runs. But rearm the work if its deadline has passed, which can
+	 * happen because jiffies stop during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;

@@ -106,8 +106,7 @@ const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct d
 	return incarnation;
 }
 
-void distrust_for_each_record(const char *cluster, void (*fn)(uint32_t nodeid, void *arg),
-			      void *arg)
+void distrust_walk_records(const char *cluster, void (*fn)(uint32_t nodeid, void *arg), void *arg)
 {
 	char pattern[PATH_LEN];
 	glob_t found;

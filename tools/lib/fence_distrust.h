@@ -30,8 +30,7 @@
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
 /* Calls @fn with the node ID of each distrust record of @cluster. Skips in-memory records. */
-void distrust_for_each_record(const char *cluster, void (*fn)(uint32_t nodeid, void *arg),
-			      void *arg);
+void distrust_walk_records(const char *cluster, void (*fn)(uint32_t nodeid, void *arg), void *arg);
 /* Marks @device as distrusted. Keeps the record in memory if it cannot be written to a file. */
 void distrust_add(const char *cluster, uint32_t nodeid, const struct device *device,
 		  const char *incarnation);

@@ -226,7 +226,7 @@ void distrust_publish_all_records(struct fenced *f)
 		return;
 	for (size_t i = 0; i < clusters.gl_pathc; i++) {
 		exchange.cluster = strrchr(clusters.gl_pathv[i], '/') + 1;
-		distrust_for_each_record(exchange.cluster, publish_node_distrust_cb, &exchange);
+		distrust_walk_records(exchange.cluster, publish_node_distrust_cb, &exchange);
 	}
 	globfree(&clusters);
 }

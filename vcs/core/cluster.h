@@ -85,7 +85,7 @@ struct vcs_cluster {
 	struct list_head node;
 	/* The network namespace, or NULL once teardown is complete. No reference is held. */
 	possible_net_t net;
-	struct mutex lock;
+	struct mutex lock;		/* protects the fields below, unless noted otherwise */
 
 	/* Fields used by core/ */
 	enum vcs_cluster_state state;
