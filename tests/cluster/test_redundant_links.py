@@ -328,8 +328,9 @@ def test_dlm_fails_over_if_only_the_dlm_port_is_blocked_on_link_0(lab, rules):
 def test_node_that_drops_only_new_connections_is_not_evicted(lab):
     filesystem = start_cluster_and_writers(lab)
     since = lab.cursor()
-    # Block the DLM port. The resulting retransmissions make vcs-dlmd probe the port.
-    nft.add_firewall(lab.hosts[2], 'input', 'tcp dport 21064 drop')
+    # Also drop data at first, because retransmissions make vcs-dlmd probe the port. Let pure ACKs
+    # pass. Otherwise, node 2 may reset its stalled connection, which could not be opened again.
+    nft.add_firewall(lab.hosts[2], 'input', 'tcp dport 21064 tcp flags syn,psh drop')
     lab.wait_for('waiting for TCP port 21064 of node 2', since=since)
     nft.remove_firewall(lab.hosts[2])
     nft.add_firewall(lab.hosts[2], 'input', 'tcp dport 21064 tcp flags syn drop')
