@@ -372,6 +372,7 @@ def test_no_node_mounts_while_the_first_replay_is_in_flight(lab, fault):
     if fault == 'crash':
         lab.hosts[1].expect_exit()
     filesystem.cluster[1].dlmd.kill(signal.SIGKILL if fault == 'crash' else signal.SIGHUP)
+    # The mount must not complete, so there is no event to wait for.
     lab.sleep(3)
     assert mount.running
 
