@@ -8,6 +8,8 @@ import shlex
 
 import pytest
 
+pytest_plugins = ['resume']
+
 # Ordered by cost. A test belongs to the most expensive tier it is marked with.
 TIERS = ('quick', 'check', 'slow', 'release')
 SELECTED_BY = {'quick': TIERS[:1], 'check': TIERS[:2], 'slow': TIERS[2:3],
