@@ -252,11 +252,11 @@ void ub_bridge_process_timeouts(struct ub_bridge *bridge)
 
 	lockdep_assert_held(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
-	events = ub_check_deadlines(&bridge->state, ub_now_ms());
+	events = ub_expire_deadlines(&bridge->state, ub_now_ms());
 	if (events & UB_STALLED) {
 		bridge_disconnect_lost_daemon_locked(bridge, "the daemon timed out");
 		/* If the daemon's timeout was noticed late, the grace period may be over too. */
-		events |= ub_check_deadlines(&bridge->state, ub_now_ms());
+		events |= ub_expire_deadlines(&bridge->state, ub_now_ms());
 	}
 	lost = bridge->lost_reason;
 	bridge->lost_reason = NULL;
@@ -408,7 +408,7 @@ int ub_bridge_start(struct vcs_cluster *cluster, const char *options)
 }
 
 /* Send LEAVE to the daemon. For a clean leave, wait briefly for the daemon's reply. */
-static void bridge_send_leave_request(struct ub_bridge *bridge, enum vcs_leave_how how)
+static void bridge_send_leave_and_wait(struct ub_bridge *bridge, enum vcs_leave_how how)
 {
 	bool wait, acked;
 
@@ -435,7 +435,7 @@ static void bridge_send_leave_request(struct ub_bridge *bridge, enum vcs_leave_h
 
 void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how)
 {
-	bridge_send_leave_request(bridge, how);
+	bridge_send_leave_and_wait(bridge, how);
 	mutex_lock(&bridges_lock);
 	list_del(&bridge->node);
 	bridges_seq++;

@@ -53,7 +53,7 @@ static void bridge_report_fence_result(struct vcs_cluster *cluster, u64 cookie,
 	struct ub_bridge *bridge = vcs_provider_data(cluster);
 
 	mutex_lock(&bridge->lock);
-	ub_fence_set_result(&bridge->state, cookie, result);
+	ub_queue_fence_result(&bridge->state, cookie, result);
 	ub_send_requests_locked(bridge);
 	mutex_unlock(&bridge->lock);
 }
@@ -89,8 +89,8 @@ static struct vcs_provider bridge_provider = {
 	.ops = &bridge_ops,
 };
 
-static int bridge_netlink_notify(struct notifier_block *nb, unsigned long event,
-				 void *data)
+static int bridge_on_socket_release(struct notifier_block *nb, unsigned long event,
+				    void *data)
 {
 	const struct netlink_notify *notify = data;
 
@@ -100,7 +100,7 @@ static int bridge_netlink_notify(struct notifier_block *nb, unsigned long event,
 }
 
 static struct notifier_block netlink_notifier = {
-	.notifier_call = bridge_netlink_notify,
+	.notifier_call = bridge_on_socket_release,
 };
 
 /* Recheck the deadlines on system resume, because a deadline may have passed during suspend. */

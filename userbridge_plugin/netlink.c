@@ -122,7 +122,7 @@ static int ub_require_attrs(struct genl_info *info, u64 required)
 	return err;
 }
 
-static struct ub_bridge *ub_find_bridge(struct genl_info *info)
+static struct ub_bridge *ub_get_requested_bridge(struct genl_info *info)
 {
 	struct ub_bridge *bridge;
 
@@ -302,7 +302,7 @@ int vcs_userbridge_nl_get_doit(struct sk_buff *skb, struct genl_info *info)
 	err = ub_require_attrs(info, UB_A(CLUSTER));
 	if (err)
 		return err;
-	bridge = ub_find_bridge(info);
+	bridge = ub_get_requested_bridge(info);
 	if (!bridge)
 		return -ENOENT;
 	err = -ENOMEM;
@@ -428,7 +428,7 @@ static void disconnect_sender_if_owner(struct ub_bridge *bridge, struct sk_buff 
 /* Look up the command's bridge, take a reference and lock cmd_lock. May return an ERR_PTR(). */
 static struct ub_bridge *bridge_get_and_lock(struct genl_info *info)
 {
-	struct ub_bridge *bridge = ub_find_bridge(info);
+	struct ub_bridge *bridge = ub_get_requested_bridge(info);
 	int err;
 
 	if (!bridge)
@@ -894,16 +894,16 @@ static int ub_cmd_ping(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-static int check_sender_is_owner(struct ub_bridge *bridge, struct sk_buff *skb,
-				 struct genl_info *info, bool before_resume)
+static int check_sender_and_touch_owner(struct ub_bridge *bridge, struct sk_buff *skb,
+					struct genl_info *info, bool before_resume)
 {
 	struct ub_error error = { 0 };
 	int err;
 
 	mutex_lock(&bridge->lock);
-	err = ub_check_owner(&bridge->state, ub_owner_id(NETLINK_CB(skb).sk),
-			     ub_attr_u64(info, VCS_UB_A_COOKIE), ub_now_ms(),
-			     &error);
+	err = ub_check_and_touch_owner(&bridge->state, ub_owner_id(NETLINK_CB(skb).sk),
+				       ub_attr_u64(info, VCS_UB_A_COOKIE), ub_now_ms(),
+				       &error);
 	if (!err && !before_resume)
 		err = ub_check_not_leaving_or_suspended(&bridge->state, &error);
 	mutex_unlock(&bridge->lock);
@@ -929,7 +929,7 @@ static int check_owner_and_run_cmd(struct sk_buff *skb, struct genl_info *info, 
 	if (IS_ERR(bridge))
 		return PTR_ERR(bridge);
 	ub_bridge_process_timeouts(bridge);
-	err = check_sender_is_owner(bridge, skb, info, before_resume);
+	err = check_sender_and_touch_owner(bridge, skb, info, before_resume);
 	if (!err) {
 		err = run(bridge, info);
 		ub_send_requests_and_schedule_tick(bridge);

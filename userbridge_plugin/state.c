@@ -47,8 +47,8 @@ int ub_claim_ownership(struct ub_state *state, u64 owner, u64 cookie, u32 deadli
 	return 0;
 }
 
-int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
-		   struct ub_error *error)
+int ub_check_and_touch_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
+			     struct ub_error *error)
 {
 	if (!state->owner || state->owner != owner)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -EPERM,
@@ -121,7 +121,7 @@ static u64 grace_period_end_ms(const struct ub_state *state)
 		state->suspended_ms + state->grace_ms : U64_MAX;
 }
 
-unsigned int ub_check_deadlines(struct ub_state *state, u64 now)
+unsigned int ub_expire_deadlines(struct ub_state *state, u64 now)
 {
 	unsigned int events = 0;
 
@@ -303,7 +303,7 @@ void ub_free_fence_result_request(struct ub_state *state, u64 fence_cookie)
 		request->seq = 0;
 }
 
-bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result)
+bool ub_queue_fence_result(struct ub_state *state, u64 fence_cookie, u32 result)
 {
 	struct ub_request *request = find_fence_result_request(state, fence_cookie);
 

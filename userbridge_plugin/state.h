@@ -69,7 +69,7 @@ struct ub_state {
 };
 
 /*
- * Flags that ub_check_deadlines() returns. UB_STALLED means that the daemon has timed out, and
+ * Flags that ub_expire_deadlines() returns. UB_STALLED means that the daemon has timed out, and
  * UB_GRACE_OVER means that the grace period has expired.
  */
 #define UB_STALLED	(1U << 0)
@@ -79,8 +79,8 @@ void ub_state_init(struct ub_state *state, u32 grace_ms);
 int ub_claim_ownership(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
 		       u64 now, struct ub_error *error);
 /* Check that a command comes from the owning daemon and, if so, reset that daemon's timeout. */
-int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
-		   struct ub_error *error);
+int ub_check_and_touch_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
+			     struct ub_error *error);
 int ub_check_not_leaving_or_suspended(const struct ub_state *state, struct ub_error *error);
 /* Revoke the daemon's ownership. Returns true if the cluster becomes suspended as a result. */
 bool ub_drop_owner(struct ub_state *state, u64 now);
@@ -92,9 +92,9 @@ void ub_clear_suspended(struct ub_state *state);
  * Check the daemon's timeout and the grace period. Returns a mask of UB_STALLED and UB_GRACE_OVER
  * for those that have expired. UB_GRACE_OVER is returned only once per suspension.
  */
-unsigned int ub_check_deadlines(struct ub_state *state, u64 now);
+unsigned int ub_expire_deadlines(struct ub_state *state, u64 now);
 /*
- * Return the time at which ub_check_deadlines() must next be called, or U64_MAX if there is no
+ * Return the time at which ub_expire_deadlines() must next be called, or U64_MAX if there is no
  * deadline.
  */
 u64 ub_next_deadline(const struct ub_state *state);
@@ -114,7 +114,7 @@ int ub_alloc_fence_result_request(struct ub_state *state, u32 nodeid, u64 incarn
 				  u64 fence_cookie, struct ub_error *error);
 /* Undo ub_alloc_fence_result_request() after the core has rejected the fence. */
 void ub_free_fence_result_request(struct ub_state *state, u64 fence_cookie);
-bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result);
+bool ub_queue_fence_result(struct ub_state *state, u64 fence_cookie, u32 result);
 /* Handle a RESULT command. Sets *@cmd to the type of the request that was acknowledged. */
 int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
 			struct ub_error *error);

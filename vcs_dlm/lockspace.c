@@ -126,7 +126,7 @@ static bool members_are_in_view_locked(const struct lockspace *ls, const struct 
  * node, so every lockspace that contains a departed node must be stopped first. The core is about
  * to stop those lockspaces anyway, but waiting for their stop() callbacks would delay the caller.
  */
-static void remove_departed_nodes_locked(const struct vcs_view *view)
+static void stop_and_remove_departed_locked(const struct vcs_view *view)
 {
 	struct lockspace *ls;
 
@@ -157,7 +157,7 @@ void lockspaces_remove_departed_nodes(const struct vcs_listener *listener)
 	if (list_empty(&lockspaces))
 		nodes_cancel_shutdown_waits(view);
 	else
-		remove_departed_nodes_locked(view);
+		stop_and_remove_departed_locked(view);
 	vcs_view_put(view);
 	mutex_unlock(&lockspaces_lock);
 }
@@ -278,7 +278,7 @@ static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_c
 
 	mutex_lock(&lockspaces_lock);
 	view = vcs_view_get(listener);
-	remove_departed_nodes_locked(view);
+	stop_and_remove_departed_locked(view);
 
 	mutex_lock(&ls->lock);
 	lockspace_wake_leave_waiter_locked(ls);
@@ -431,7 +431,7 @@ static const struct vcs_listener_ops lockspace_listener_ops = {
  * Request fencing of this node after a GFS2 withdrawal. GFS2 does not wait for its outstanding
  * writes when it withdraws, so only a fence makes it safe to give its locks to other nodes.
  */
-static void lockspace_evict_local_node_locked(struct lockspace *ls)
+static void lockspace_request_self_eviction_locked(struct lockspace *ls)
 {
 	pr_err("%s: GFS2 has withdrawn after an error; this node will reboot\n", ls->name);
 	vcs_fence_node(&ls->listener, ls->local_nodeid, ls->local_incarnation,
@@ -447,7 +447,7 @@ void lockspace_on_fs_state_change(void *data, enum dlm_user_state state)
 	if (!ls->leaving) {
 		vcs_listener_set_waiting_for(&ls->listener, cause);
 		if (state == DLM_USER_FAILING)
-			lockspace_evict_local_node_locked(ls);
+			lockspace_request_self_eviction_locked(ls);
 	}
 	mutex_unlock(&ls->lock);
 }
@@ -466,7 +466,7 @@ void lockspace_leave(void *data, bool failed)
 	mutex_lock(&ls->lock);
 	ls->leaving = true;
 	if (failed)
-		lockspace_evict_local_node_locked(ls);
+		lockspace_request_self_eviction_locked(ls);
 	mutex_unlock(&ls->lock);
 	/*
 	 * Wait for the eviction, which is asynchronous. Leaving the group earlier would release

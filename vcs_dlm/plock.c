@@ -284,9 +284,9 @@ void plocks_begin_recovery(struct plocks *plocks, const struct vcs_change *chang
 	if (plocks->needs_snapshots)
 		plock_table_clear(&plocks->table);
 	for (i = 0; i < change->nr_left; i++)
-		plock_table_remove_node(&plocks->table, change->left[i].nodeid);
+		plock_table_remove_node_locks(&plocks->table, change->left[i].nodeid);
 	for (i = 0; i < change->nr_failed; i++)
-		plock_table_remove_node(&plocks->table, change->failed[i].nodeid);
+		plock_table_remove_node_locks(&plocks->table, change->failed[i].nodeid);
 	for (i = 0; i < change->nr_members; i++)
 		has_new_member |= change->members[i].joined;
 	plocks->snapshot = has_new_member ?
@@ -327,7 +327,7 @@ void plocks_finish_recovery(struct plocks *plocks)
 
 /* System calls */
 
-static void request_cancel_locked(struct plocks *plocks, struct plock_request *request)
+static void request_begin_cancel_locked(struct plocks *plocks, struct plock_request *request)
 {
 	if (request->state == REQUEST_UNSENT) {
 		request_complete_locked(plocks, request, -ERESTARTSYS);
@@ -386,7 +386,7 @@ static int wait_for_request(struct plocks *plocks, struct plock_request *request
 	if (request->type == LS_MSG_LOCK_WAIT &&
 	    wait_for_completion_interruptible(&request->done)) {
 		mutex_lock(&plocks->lock);
-		request_cancel_locked(plocks, request);
+		request_begin_cancel_locked(plocks, request);
 		mutex_unlock(&plocks->lock);
 	}
 	if (wait_for_completion_killable(&request->done)) {

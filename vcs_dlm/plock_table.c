@@ -228,7 +228,7 @@ void plock_table_remove_waiters(struct plock_table *table)
 		plock_list_free(&table->buckets[i].waiters);
 }
 
-void plock_table_remove_node(struct plock_table *table, u32 nodeid)
+void plock_table_remove_node_locks(struct plock_table *table, u32 nodeid)
 {
 	struct plock_entry *entry, *next;
 	unsigned int i;

@@ -66,7 +66,7 @@ bool plock_table_cancel(struct plock_table *table, const struct plock *request);
 
 /* These functions are used during a recovery. They do not grant any waiting request. */
 void plock_table_remove_waiters(struct plock_table *table);
-void plock_table_remove_node(struct plock_table *table, u32 nodeid);
+void plock_table_remove_node_locks(struct plock_table *table, u32 nodeid);
 void plock_table_insert(struct plock_table *table, const struct plock *lock);
 
 #endif

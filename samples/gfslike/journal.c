@@ -70,7 +70,7 @@ static int minigfs_write_journal_header(struct minigfs *fs, u32 index, union min
 			     REQ_PREFLUSH | REQ_FUA);
 }
 
-static int minigfs_journal_set_state(struct minigfs *fs, enum minigfs_journal_state state)
+static int minigfs_journal_write_state(struct minigfs *fs, enum minigfs_journal_state state)
 {
 	union minigfs_block *header = &fs->journals[fs->jid];
 
@@ -202,7 +202,7 @@ static int minigfs_journal_open(struct minigfs *fs)
 		if (err)
 			return err;
 	}
-	err = minigfs_journal_set_state(fs, MINIGFS_DIRTY);
+	err = minigfs_journal_write_state(fs, MINIGFS_DIRTY);
 	if (err)
 		return err;
 	fs->mounted = true;
@@ -226,7 +226,7 @@ static int minigfs_writeback(struct minigfs *fs)
 		atomic64_inc(&fs->stats.applied);
 	}
 	fs->nr_pending = 0;
-	return minigfs_journal_set_state(fs, MINIGFS_DIRTY);
+	return minigfs_journal_write_state(fs, MINIGFS_DIRTY);
 }
 
 /* Choose the next slot, round-robin over the ranges that this node owns. */
@@ -296,8 +296,8 @@ static int minigfs_load_slot_range(struct minigfs *fs, u32 index)
  * Assign a range to @owner, or free the range if @owner is NULL. The caller must be a permitted
  * writer of the range block, as listed in minigfs_format.h.
  */
-static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
-				   const struct minigfs_identity *owner)
+static int minigfs_range_write_owner(struct minigfs *fs, u32 index,
+				     const struct minigfs_identity *owner)
 {
 	static const struct minigfs_identity no_owner;
 	union minigfs_block *block = &fs->ranges[index];
@@ -314,7 +314,7 @@ static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
  * Load the slot ranges that this node owns. If the range that mkfs assigned to this node is free,
  * take ownership of that range first.
  */
-int minigfs_load_slot_ranges(struct minigfs *fs)
+int minigfs_claim_and_load_ranges(struct minigfs *fs)
 {
 	union minigfs_block *block;
 	int err = 0;
@@ -326,7 +326,7 @@ int minigfs_load_slot_ranges(struct minigfs *fs)
 			continue;
 		err = minigfs_read(fs, minigfs_range_lba(fs, i), MINIGFS_RANGE, i, block);
 		if (!err && i == fs->jid && !block->range.owner.nodeid)
-			err = minigfs_range_set_owner(fs, i, &fs->self);
+			err = minigfs_range_write_owner(fs, i, &fs->self);
 		if (err || !minigfs_owner_is_self(fs, &block->range.owner))
 			continue;
 		err = minigfs_load_slot_range(fs, i);
@@ -351,9 +351,9 @@ int minigfs_journal_close(struct minigfs *fs)
 	err = minigfs_writeback(fs);
 	for (i = 0; i < fs->nr_journals && !err; i++)
 		if (minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
-			err = minigfs_range_set_owner(fs, i, NULL);
+			err = minigfs_range_write_owner(fs, i, NULL);
 	if (!err)
-		err = minigfs_journal_set_state(fs, MINIGFS_CLEAN);
+		err = minigfs_journal_write_state(fs, MINIGFS_CLEAN);
 	if (!err)
 		fs->mounted = false;
 	return err;
@@ -389,7 +389,7 @@ static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 	const struct minigfs_identity *home = minigfs_find_member(fs, fs->nodeids[index]);
 	int err;
 
-	err = minigfs_range_set_owner(fs, index, home ?: &fs->self);
+	err = minigfs_range_write_owner(fs, index, home ?: &fs->self);
 	if (err)
 		return err;
 	if (home) {
@@ -447,7 +447,7 @@ static int minigfs_return_ranges_to_rejoined_nodes(struct minigfs *fs)
 		home = minigfs_find_member(fs, fs->nodeids[i]);
 		if (i == fs->jid || !home || !minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
 			continue;
-		err = minigfs_range_set_owner(fs, i, home);
+		err = minigfs_range_write_owner(fs, i, home);
 		if (err)
 			return err;
 		atomic64_inc(&fs->stats.returned);
@@ -482,5 +482,5 @@ int minigfs_open_journal_and_ranges(struct minigfs *fs)
 		err = minigfs_journal_open(fs);
 	if (!err)
 		err = minigfs_return_ranges_to_rejoined_nodes(fs);
-	return err ?: minigfs_load_slot_ranges(fs);
+	return err ?: minigfs_claim_and_load_ranges(fs);
 }

@@ -79,7 +79,7 @@ static struct minigfs *listener_to_minigfs(struct vcs_listener *listener)
 	return container_of(listener, struct minigfs, listener);
 }
 
-static void minigfs_stop_cb(struct vcs_listener *listener)
+static void minigfs_on_stop(struct vcs_listener *listener)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
 	bool busy;
@@ -97,7 +97,7 @@ static void minigfs_stop_cb(struct vcs_listener *listener)
 		vcs_listener_stopped(listener);
 }
 
-static void minigfs_start_cb(struct vcs_listener *listener, const struct vcs_change *change)
+static void minigfs_on_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
 	bool spectator;
@@ -121,7 +121,7 @@ static void minigfs_start_cb(struct vcs_listener *listener, const struct vcs_cha
 }
 
 /* Resume normal I/O, now that all members have completed recovery. */
-static void minigfs_finish_cb(struct vcs_listener *listener)
+static void minigfs_on_finish(struct vcs_listener *listener)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
 	bool proceed;
@@ -136,7 +136,7 @@ static void minigfs_finish_cb(struct vcs_listener *listener)
 }
 
 /* Stop all I/O without writing back cached state: another node will replay the local journal. */
-static void minigfs_ended_cb(struct vcs_listener *listener, int error)
+static void minigfs_on_ended(struct vcs_listener *listener, int error)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
 
@@ -156,10 +156,10 @@ static void minigfs_ended_cb(struct vcs_listener *listener, int error)
 }
 
 const struct vcs_listener_ops minigfs_listener_ops = {
-	.stop = minigfs_stop_cb,
-	.start = minigfs_start_cb,
-	.finish = minigfs_finish_cb,
-	.ended = minigfs_ended_cb,
+	.stop = minigfs_on_stop,
+	.start = minigfs_on_start,
+	.finish = minigfs_on_finish,
+	.ended = minigfs_on_ended,
 };
 
 /*
@@ -230,7 +230,7 @@ static int minigfs_run_workload_step(struct minigfs *fs, unsigned int *delay_ms)
 
 	*delay_ms = MINIGFS_POLL_MS;
 	if (!test_bit(fs->jid, fs->loaded_ranges)) {
-		err = minigfs_load_slot_ranges(fs);
+		err = minigfs_claim_and_load_ranges(fs);
 		if (err || bitmap_empty(fs->loaded_ranges, fs->nr_journals))
 			return err;
 	}

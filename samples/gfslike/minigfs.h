@@ -170,7 +170,7 @@ static inline u64 minigfs_total_blocks(const struct minigfs *fs)
 /* journal.c */
 int minigfs_journal_close(struct minigfs *fs);
 int minigfs_commit_transaction(struct minigfs *fs);
-int minigfs_load_slot_ranges(struct minigfs *fs);
+int minigfs_claim_and_load_ranges(struct minigfs *fs);
 /* Between start() and finish(): recover the journals and ranges of departed members. */
 int minigfs_recover(struct minigfs *fs);
 /* After finish(): open the local journal and load the local ranges. */

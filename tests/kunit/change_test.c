@@ -137,10 +137,11 @@ static void stale_recovery_progress_is_rejected_test(struct kunit *test)
 	group->slots[0] = (struct vcs_slot) { 10, 1, 1, VCS_SLOT_MEMBER, VCS_STEP_STOPPED };
 	group->slots[1] = (struct vcs_slot) { 20, 2, 1, VCS_SLOT_MEMBER, VCS_STEP_NONE };
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_groups_set_recovery_step(all, 8, 2, 20, VCS_STEP_STOPPED));
+			vcs_groups_apply_recovery_step(all, 8, 2, 20, VCS_STEP_STOPPED));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
-			vcs_groups_set_recovery_step(all, 9, 2, 21, VCS_STEP_STOPPED));
-	KUNIT_EXPECT_EQ(test, -EPROTO, vcs_groups_set_recovery_step(all, 9, 1, 10, VCS_STEP_DONE));
+			vcs_groups_apply_recovery_step(all, 9, 2, 21, VCS_STEP_STOPPED));
+	KUNIT_EXPECT_EQ(test, -EPROTO,
+			vcs_groups_apply_recovery_step(all, 9, 1, 10, VCS_STEP_DONE));
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_group_count_delivered_msg(group, 8));
 	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_leave(all, 2, 20, 2, VCS_SLOT_LEFT));
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_groups_join(all, "a", group->level, true, 3, 30, 1));

@@ -189,7 +189,7 @@ static void recovery_drops_waiters_and_failed_node_locks_test(struct kunit *test
 	try_lock(f, 1, 'w', 1, 1);
 	add_waiter(test, 2, 'w', 0, 0);
 	plock_table_remove_waiters(&f->table);
-	plock_table_remove_node(&f->table, REMOTE);
+	plock_table_remove_node_locks(&f->table, REMOTE);
 	expect_locks(test, 1, ".w", 1);
 	KUNIT_EXPECT_EQ(test, try_lock(f, 3, 'r', 0, 0), 0);
 	unlock_range(f, 3, 0, 0);

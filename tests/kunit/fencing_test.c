@@ -306,7 +306,7 @@ static void result_during_state_transfer_is_ignored_test(struct kunit *test)
 	world_install_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
 	delivered = world->delivered;
 	mutex_lock(&actor->lock);
-	KUNIT_EXPECT_EQ(test, 0, vcs_outbox_send_locked(actor, &result));
+	KUNIT_EXPECT_EQ(test, 0, vcs_outbox_queue_locked(actor, &result));
 	mutex_unlock(&actor->lock);
 	EXPECT_UNTIL(world, world->delivered == delivered + 1);
 	KUNIT_EXPECT_FALSE(test, world_is_synced(world));
@@ -573,7 +573,7 @@ static void fence_begin_msg_for_completed_fence_is_ignored_test(struct kunit *te
 	form_view(world, N1 | N2 | N3);
 	delivered = world->delivered;
 	mutex_lock(&cluster->lock);
-	KUNIT_EXPECT_EQ(test, 0, vcs_outbox_send_locked(cluster, &begin));
+	KUNIT_EXPECT_EQ(test, 0, vcs_outbox_queue_locked(cluster, &begin));
 	mutex_unlock(&cluster->lock);
 	EXPECT_UNTIL(world, world->delivered > delivered);
 	KUNIT_EXPECT_TRUE(test, fence_is_complete(world, 3));

@@ -307,12 +307,12 @@ static void failed_cluster_lookup_sets_extack_test(struct kunit *test)
 {
 	looked_up = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL,
-			PTR_ERR(vcs_nl_lookup_cluster(&init_net, attrs, &extack)));
+			PTR_ERR(vcs_nl_cluster_get(&init_net, attrs, &extack)));
 	KUNIT_EXPECT_NULL(test, looked_up);
 	KUNIT_ASSERT_EQ(test, 0, parse_one_attr(vcs_get_node_nl_policy, VCS_A_CLUSTER, "a",
 						2));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
-			PTR_ERR(vcs_nl_lookup_cluster(&init_net, attrs, &extack)));
+			PTR_ERR(vcs_nl_cluster_get(&init_net, attrs, &extack)));
 	KUNIT_EXPECT_STREQ(test, looked_up, "a");
 	KUNIT_EXPECT_PTR_EQ(test, (void *)extack.bad_attr,
 			    (void *)attrs[VCS_A_CLUSTER]);

@@ -130,8 +130,8 @@ static void only_current_senders_state_is_accepted_test(struct kunit *test)
 		msg.generation = c->generation;
 		msg.flags = c->flags;
 		KUNIT_EXPECT_EQ_MSG(test, c->verdict,
-				    vcs_sync_rule_classify_msg(&rule, c->from,
-							       &msg),
+				    vcs_sync_rule_apply_msg(&rule, c->from,
+							    &msg),
 				    "%s", c->name);
 		KUNIT_EXPECT_EQ_MSG(test, c->done_after, rule.done, "%s", c->name);
 		KUNIT_EXPECT_EQ_MSG(test, rule.have_state,

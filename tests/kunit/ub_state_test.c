@@ -53,12 +53,12 @@ static void only_one_daemon_can_own_cluster_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, claim_ownership_at(OWNER, 0), 0);
 	KUNIT_EXPECT_EQ(test, claim_ownership_at(OTHER, 1), -EBUSY);
 	KUNIT_EXPECT_EQ(test, claim_ownership_at(OWNER, 1), -EBUSY);
-	KUNIT_EXPECT_EQ(test, ub_check_owner(state, OTHER, COOKIE, 2, &error), -EPERM);
-	KUNIT_EXPECT_EQ(test, ub_check_owner(state, OWNER, 1, 2, &error), -EPERM);
-	KUNIT_EXPECT_EQ(test, ub_check_owner(state, OWNER, COOKIE, 2, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_check_and_touch_owner(state, OTHER, COOKIE, 2, &error), -EPERM);
+	KUNIT_EXPECT_EQ(test, ub_check_and_touch_owner(state, OWNER, 1, 2, &error), -EPERM);
+	KUNIT_EXPECT_EQ(test, ub_check_and_touch_owner(state, OWNER, COOKIE, 2, &error), 0);
 	/* Before the first view, losing the owner does not suspend the cluster. */
 	KUNIT_EXPECT_FALSE(test, ub_drop_owner(state, 3));
-	KUNIT_EXPECT_EQ(test, ub_check_owner(state, OWNER, COOKIE, 4, &error), -EPERM);
+	KUNIT_EXPECT_EQ(test, ub_check_and_touch_owner(state, OWNER, COOKIE, 4, &error), -EPERM);
 	KUNIT_EXPECT_EQ(test, claim_ownership_at(OTHER, 4), 0);
 }
 
@@ -66,13 +66,13 @@ static void only_owner_commands_extend_deadline_test(struct kunit *test)
 {
 	claim_ownership_at(OWNER, 100);
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 1100);
-	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1099), 0);
+	KUNIT_EXPECT_EQ(test, ub_expire_deadlines(state, 1099), 0);
 	/* Commands from a non-owner do not extend the deadline. */
-	ub_check_owner(state, OTHER, COOKIE, 1000, &error);
-	ub_check_owner(state, OWNER, 1, 1000, &error);
-	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1100), UB_STALLED);
-	ub_check_owner(state, OWNER, COOKIE, 1050, &error);
-	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1100), 0);
+	ub_check_and_touch_owner(state, OTHER, COOKIE, 1000, &error);
+	ub_check_and_touch_owner(state, OWNER, 1, 1000, &error);
+	KUNIT_EXPECT_EQ(test, ub_expire_deadlines(state, 1100), UB_STALLED);
+	ub_check_and_touch_owner(state, OWNER, COOKIE, 1050, &error);
+	KUNIT_EXPECT_EQ(test, ub_expire_deadlines(state, 1100), 0);
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 2050);
 }
 
@@ -87,9 +87,9 @@ static void grace_period_expires_without_resume_test(struct kunit *test)
 	claim_ownership_at(OTHER, 5000);
 	KUNIT_EXPECT_EQ(test, ub_check_not_leaving_or_suspended(state, &error), -EAGAIN);
 	KUNIT_EXPECT_FALSE(test, ub_drop_owner(state, 5500));
-	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 499 + GRACE), 0);
-	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 500 + GRACE), UB_GRACE_OVER);
-	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 501 + GRACE), 0);
+	KUNIT_EXPECT_EQ(test, ub_expire_deadlines(state, 499 + GRACE), 0);
+	KUNIT_EXPECT_EQ(test, ub_expire_deadlines(state, 500 + GRACE), UB_GRACE_OVER);
+	KUNIT_EXPECT_EQ(test, ub_expire_deadlines(state, 501 + GRACE), 0);
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), U64_MAX);
 	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 501 + GRACE), 0);
 }
@@ -102,7 +102,7 @@ static void grace_period_starts_at_missed_deadline_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, ub_drop_owner(state, 5000));
 	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 5000), GRACE - 4000);
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 1000 + GRACE);
-	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1000 + GRACE), UB_GRACE_OVER);
+	KUNIT_EXPECT_EQ(test, ub_expire_deadlines(state, 1000 + GRACE), UB_GRACE_OVER);
 }
 
 static void resume_needs_matching_uuid_and_generation_test(struct kunit *test)
@@ -119,7 +119,7 @@ static void resume_needs_matching_uuid_and_generation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_validate_resume_cmd(state, &uuid, 8, &error), -ESTALE);
 	KUNIT_EXPECT_EQ(test, error.attr, VCS_UB_A_GENERATION);
 	KUNIT_EXPECT_EQ(test, ub_validate_resume_cmd(state, &uuid, 7, &error), 0);
-	ub_check_deadlines(state, 1 + GRACE);
+	ub_expire_deadlines(state, 1 + GRACE);
 	ub_clear_suspended(state);
 	KUNIT_EXPECT_EQ(test, ub_check_not_leaving_or_suspended(state, &error), 0);
 	/* The next loss of the owner starts a new grace period. */
@@ -254,9 +254,9 @@ static void fence_result_is_queued_until_acked_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_alloc_fence_result_request(state, 3, 0x3a, 1, &error), -EALREADY);
 	/* Nothing is sent before the fence has a result, and only the first result is used. */
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
-	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 99, VCS_FENCE_SUCCESS));
-	KUNIT_EXPECT_TRUE(test, ub_fence_set_result(state, 5, VCS_FENCE_SUCCESS));
-	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 5, VCS_FENCE_FAILED));
+	KUNIT_EXPECT_FALSE(test, ub_queue_fence_result(state, 99, VCS_FENCE_SUCCESS));
+	KUNIT_EXPECT_TRUE(test, ub_queue_fence_result(state, 5, VCS_FENCE_SUCCESS));
+	KUNIT_EXPECT_FALSE(test, ub_queue_fence_result(state, 5, VCS_FENCE_FAILED));
 	seq = ub_next_unsent_request(state)->seq;
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ENOENT);
 	KUNIT_EXPECT_EQ(test, mark_all_sent(&seq), 1);

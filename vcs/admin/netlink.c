@@ -93,7 +93,7 @@ static int join_parse_nodes(struct genl_info *info, struct vcs_join_request *req
 	return count < 0 ? count : 0;
 }
 
-static int parse_request_and_join(struct sk_buff *skb, struct genl_info *info)
+static int parse_request_and_begin_join(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_join_request request = { 0 };
 	struct nlattr **attrs = info->attrs;
@@ -145,7 +145,7 @@ int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 				    info->attrs, VCS_A_MAX, vcs_join_nl_policy,
 				    info->extack);
 	if (!err)
-		err = parse_request_and_join(skb, info);
+		err = parse_request_and_begin_join(skb, info);
 	memzero_explicit(genlmsg_data(info->genlhdr),
 			 nlmsg_len(info->nlhdr) - GENL_HDRLEN);
 	return err;
@@ -180,7 +180,7 @@ int vcs_nl_leave_doit(struct sk_buff *skb, struct genl_info *info)
 	bool evicted;
 	int err;
 
-	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_cluster_get(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	err = vcs_cluster_leave(cluster, force);
@@ -245,7 +245,7 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 	err = vcs_nl_require_attr(info->attrs, info->extack, VCS_A_NODEID);
 	if (err)
 		return err;
-	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_cluster_get(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);
@@ -299,7 +299,7 @@ int vcs_nl_fence_confirm_doit(struct sk_buff *skb, struct genl_info *info)
 	err = vcs_nl_require_attr(attrs, info->extack, VCS_A_NODEID);
 	if (err)
 		return err;
-	cluster = vcs_nl_lookup_cluster(genl_info_net(info), attrs, info->extack);
+	cluster = vcs_nl_cluster_get(genl_info_net(info), attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);
@@ -320,7 +320,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	err = vcs_nl_require_attr(attrs, info->extack, VCS_A_INCARNATION);
 	if (err)
 		return err;
-	cluster = vcs_nl_lookup_cluster(genl_info_net(info), attrs, info->extack);
+	cluster = vcs_nl_cluster_get(genl_info_net(info), attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);

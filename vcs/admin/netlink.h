@@ -32,12 +32,12 @@ int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,
 int vcs_nl_require_attr(struct nlattr **attrs, struct netlink_ext_ack *extack,
 			enum vcs_attr type);
 /* Returns a reference to the cluster named by VCS_A_CLUSTER, or an ERR_PTR() with @extack set. */
-struct vcs_cluster *vcs_nl_lookup_cluster(struct net *net, struct nlattr **attrs,
-					  struct netlink_ext_ack *extack);
-/* For GET commands: like vcs_nl_lookup_cluster(), but also finds a cluster this node has left. */
-struct vcs_cluster *vcs_nl_lookup_cluster_incl_ended(struct net *net,
-						     struct nlattr **attrs,
-						     struct netlink_ext_ack *extack);
+struct vcs_cluster *vcs_nl_cluster_get(struct net *net, struct nlattr **attrs,
+				       struct netlink_ext_ack *extack);
+/* For GET commands: like vcs_nl_cluster_get(), but also finds a cluster this node has left. */
+struct vcs_cluster *vcs_nl_cluster_get_active_or_ended(struct net *net,
+						       struct nlattr **attrs,
+						       struct netlink_ext_ack *extack);
 
 /* Defined in netlink_nodelist.c */
 /*

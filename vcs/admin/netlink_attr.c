@@ -146,9 +146,9 @@ int vcs_nl_require_attr(struct nlattr **attrs, struct netlink_ext_ack *extack,
 
 typedef struct vcs_cluster *(*get_fn)(struct net *net, const char *name);
 
-static struct vcs_cluster *find_cluster(struct net *net, struct nlattr **attrs,
-					struct netlink_ext_ack *extack,
-					get_fn get)
+static struct vcs_cluster *get_requested_cluster(struct net *net, struct nlattr **attrs,
+						 struct netlink_ext_ack *extack,
+						 get_fn get)
 {
 	struct vcs_cluster *cluster;
 	int err;
@@ -164,15 +164,15 @@ static struct vcs_cluster *find_cluster(struct net *net, struct nlattr **attrs,
 	return ERR_PTR(-ENOENT);
 }
 
-struct vcs_cluster *vcs_nl_lookup_cluster(struct net *net, struct nlattr **attrs,
-					  struct netlink_ext_ack *extack)
+struct vcs_cluster *vcs_nl_cluster_get(struct net *net, struct nlattr **attrs,
+				       struct netlink_ext_ack *extack)
 {
-	return find_cluster(net, attrs, extack, vcs_cluster_get);
+	return get_requested_cluster(net, attrs, extack, vcs_cluster_get);
 }
 
-struct vcs_cluster *vcs_nl_lookup_cluster_incl_ended(struct net *net,
-						     struct nlattr **attrs,
-						     struct netlink_ext_ack *extack)
+struct vcs_cluster *vcs_nl_cluster_get_active_or_ended(struct net *net,
+						       struct nlattr **attrs,
+						       struct netlink_ext_ack *extack)
 {
-	return find_cluster(net, attrs, extack, vcs_cluster_get_active_or_ended);
+	return get_requested_cluster(net, attrs, extack, vcs_cluster_get_active_or_ended);
 }

@@ -80,8 +80,8 @@ static struct dump *dump_ctx_alloc_for_cluster(struct netlink_callback *cb)
 
 	if (IS_ERR(dump))
 		return dump;
-	cluster = vcs_nl_lookup_cluster_incl_ended(sock_net(cb->skb->sk),
-						   vcs_genl_dump_attrs(cb), &extack);
+	cluster = vcs_nl_cluster_get_active_or_ended(sock_net(cb->skb->sk),
+						     vcs_genl_dump_attrs(cb), &extack);
 	if (!IS_ERR(cluster)) {
 		dump->cluster = cluster;
 		return dump;
@@ -239,7 +239,8 @@ int vcs_nl_get_cluster_doit(struct sk_buff *skb, struct genl_info *info)
 	void *hdr;
 	int err;
 
-	cluster = vcs_nl_lookup_cluster_incl_ended(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_cluster_get_active_or_ended(genl_info_net(info), info->attrs,
+						     info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 

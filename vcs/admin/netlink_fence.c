@@ -329,8 +329,8 @@ static void fence_daemon_free(struct fence_daemon *daemon)
 	kfree(daemon);
 }
 
-static int fence_netlink_notify(struct notifier_block *nb, unsigned long event,
-				void *data)
+static int fence_on_socket_release(struct notifier_block *nb, unsigned long event,
+				   void *data)
 {
 	const struct netlink_notify *notify = data;
 	struct fence_daemon *daemon;
@@ -346,7 +346,7 @@ static int fence_netlink_notify(struct notifier_block *nb, unsigned long event,
 }
 
 static struct notifier_block netlink_notifier = {
-	.notifier_call = fence_netlink_notify,
+	.notifier_call = fence_on_socket_release,
 };
 
 int vcs_nl_fence_init(void)

@@ -158,7 +158,7 @@ int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 	if (!net_eq(genl_info_net(info), &init_net))
 		return vcs_nl_error(info->extack, NULL, -EPERM,
 				    "listeners are supported only in the initial network namespace");
-	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_cluster_get(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	/* Allocate the reply first, so that no allocation can fail after the client is attached. */
@@ -224,7 +224,7 @@ static int reply_with_next_callback(struct genl_info *info, u64 cookie, size_t s
 	genlmsg_end(reply, hdr);
 	err = genlmsg_reply(reply, info);
 	if (err)
-		vcs_user_retry_notify(cookie);
+		vcs_user_schedule_notify_retry(cookie);
 	return err;
 }
 
@@ -338,8 +338,8 @@ int vcs_nl_send_listener_ready(struct net *net, u32 port, const char *cluster,
 	return genlmsg_unicast(net, skb, port);
 }
 
-static int listener_netlink_notify(struct notifier_block *nb, unsigned long event,
-				   void *data)
+static int listener_on_socket_release(struct notifier_block *nb, unsigned long event,
+				      void *data)
 {
 	const struct netlink_notify *notify = data;
 
@@ -349,7 +349,7 @@ static int listener_netlink_notify(struct notifier_block *nb, unsigned long even
 }
 
 static struct notifier_block netlink_notifier = {
-	.notifier_call = listener_netlink_notify,
+	.notifier_call = listener_on_socket_release,
 };
 
 int vcs_nl_listener_init(void)

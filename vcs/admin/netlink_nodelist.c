@@ -146,7 +146,7 @@ static struct vcs_cluster *cluster_get_and_lock(struct genl_info *info)
 	struct vcs_cluster *cluster;
 	int err;
 
-	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_cluster_get(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return cluster;
 	mutex_lock(&cluster->lock);
@@ -367,7 +367,7 @@ static int nodelist_mark_stored(struct genl_info *info, char **disks)
 		return PTR_ERR(cluster);
 	err = cluster->provider->nodelist_ops->stored(cluster, version);
 	if (!err && *disks) {
-		vcs_disk_list_set_locked(cluster, version, *disks);
+		vcs_disk_list_set_pending_locked(cluster, version, *disks);
 		*disks = NULL;
 	}
 	cluster_unlock_and_put(cluster);

@@ -272,7 +272,7 @@ static void send_log_entry(struct vcs_cluster *cluster, const struct vcs_log_ent
 	event_send(&event);
 }
 
-static void send_new_log_entries(struct vcs_cluster *cluster)
+static void send_and_print_new_log_entries(struct vcs_cluster *cluster)
 {
 	u64 *sent = &cluster->notify.log_sent;
 	struct vcs_log_entry entry;
@@ -373,7 +373,7 @@ static void notify_work(struct work_struct *work)
 	if (test_bit(VCS_PENDING_EVENTS, &pending))
 		kinds = send_queued_events(cluster);
 	if (test_bit(VCS_PENDING_LOG, &pending))
-		send_new_log_entries(cluster);
+		send_and_print_new_log_entries(cluster);
 	if (test_bit(VCS_PENDING_SYSFS, &pending))
 		vcs_sysfs_sync(cluster);
 	if (kinds)

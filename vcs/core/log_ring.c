@@ -130,8 +130,8 @@ void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry)
 }
 
 /* Returns the oldest entry in @category with seq >= @seq, or NULL. */
-static const struct vcs_log_entry *ring_find_by_seq_locked(struct vcs_log_ring *ring,
-							   int category, u64 seq)
+static const struct vcs_log_entry *ring_first_from_seq_locked(struct vcs_log_ring *ring,
+							      int category, u64 seq)
 {
 	u64 end = ring->nr[category], high = end, middle;
 	u64 low = end > VCS_LOG_ENTRIES ? end - VCS_LOG_ENTRIES : 0;
@@ -155,7 +155,7 @@ bool vcs_log_read(struct vcs_cluster *cluster, u64 seq, struct vcs_log_entry *en
 
 	spin_lock_irqsave(&ring->lock, flags);
 	for (category = 0; category < VCS_LOG_CATEGORIES; category++) {
-		found = ring_find_by_seq_locked(ring, category, seq);
+		found = ring_first_from_seq_locked(ring, category, seq);
 		if (found && (!first || found->seq < first->seq))
 			first = found;
 	}

@@ -67,7 +67,7 @@ static int registry_add(struct registry *registry, struct vcs_registration *r, c
 	return err;
 }
 
-static void registry_remove(struct vcs_registration *r)
+static void registry_remove_and_wait(struct vcs_registration *r)
 {
 	mutex_lock(&registry_lock);
 	list_del_init(&r->node);
@@ -149,7 +149,7 @@ EXPORT_SYMBOL_GPL(vcs_register_provider);
 
 void vcs_unregister_provider(struct vcs_provider *provider)
 {
-	registry_remove(&provider->registration);
+	registry_remove_and_wait(&provider->registration);
 	vcs_get_admin_ops()->providers_changed();
 }
 EXPORT_SYMBOL_GPL(vcs_unregister_provider);
@@ -197,7 +197,7 @@ EXPORT_SYMBOL_GPL(vcs_register_fence_method);
 
 void vcs_unregister_fence_method(struct vcs_fence_method *method)
 {
-	registry_remove(&method->registration);
+	registry_remove_and_wait(&method->registration);
 }
 EXPORT_SYMBOL_GPL(vcs_unregister_fence_method);
 

@@ -151,7 +151,7 @@ static int fence_op_send_lease_time_locked(struct vcs_fencing *fencing,
 		.time_ms = op->job.request.lease_ms,
 	};
 
-	return msg.time_ms ? vcs_outbox_send_locked(fencing->cluster, &msg) : 0;
+	return msg.time_ms ? vcs_outbox_queue_locked(fencing->cluster, &msg) : 0;
 }
 
 /* Send a message of @type for @op, unless it has already been sent in the current view. */
@@ -174,7 +174,7 @@ static void fence_op_send_msg_locked(struct vcs_fencing *fencing,
 		return;
 	strscpy(msg.method, op->method, sizeof(msg.method));
 	strscpy(msg.reason, op->text, sizeof(msg.reason));
-	if (!vcs_outbox_send_locked(fencing->cluster, &msg))
+	if (!vcs_outbox_queue_locked(fencing->cluster, &msg))
 		op->sent_generation = generation;
 }
 
@@ -310,7 +310,7 @@ static u64 attempt_report_if_timed_out_locked(struct vcs_fencing *fencing,
 	if (entry->local.timeout_attempt == entry->attempt &&
 	    entry->local.timeout_generation == generation)
 		return POLL_MS;
-	if (!vcs_outbox_send_locked(fencing->cluster, &msg)) {
+	if (!vcs_outbox_queue_locked(fencing->cluster, &msg)) {
 		entry->local.timeout_attempt = entry->attempt;
 		entry->local.timeout_generation = generation;
 	}
@@ -370,7 +370,7 @@ static void advertise_can_fence_locked(struct vcs_fencing *fencing, bool capable
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
 		test_bit(self - list->view->members, list->capable);
 	if (advertised != capable) {
-		if (vcs_outbox_send_locked(cluster, &msg))
+		if (vcs_outbox_queue_locked(cluster, &msg))
 			return;
 		fencing->capable_generation = generation;
 	}
@@ -408,8 +408,9 @@ static u64 actor_advance_all_fences_locked(struct vcs_fencing *fencing, bool cap
 		return 0;
 	advertise_can_fence_locked(fencing, capable);
 	for (i = 0; i < list->nr; i++)
-		next = min_not_zero(next, vcs_fence_check_lease_expiry_locked(fencing,
-									      &list->entries[i]));
+		next = min_not_zero(next,
+				    vcs_fence_report_if_lease_expired_locked(fencing,
+									     &list->entries[i]));
 	vcs_fence_send_requests_locked(fencing);
 	for_each_op(op, fencing)
 		fence_op_advance_locked(fencing, op);
@@ -435,7 +436,7 @@ static void actor_work(struct work_struct *work)
 	may_act = actor_may_fence_locked(cluster);
 	mutex_unlock(&cluster->lock);
 	if (may_act)
-		vcs_unfence_start(cluster);
+		vcs_unfence_start_or_update(cluster);
 	capable = vcs_fence_has_ready_method(cluster);
 	mutex_lock(&cluster->lock);
 	next = actor_advance_all_fences_locked(fencing, capable);

@@ -327,7 +327,7 @@ static int sync_send_can_fence_msg_locked(struct vcs_cluster *cluster, u64 gener
 	};
 
 	return test_bit(index, list->capable) ?
-	       vcs_outbox_send_locked(cluster, &msg) : 0;
+	       vcs_outbox_queue_locked(cluster, &msg) : 0;
 }
 
 static int sync_send_fence_entry_locked(struct vcs_cluster *cluster, u64 generation,
@@ -351,7 +351,7 @@ static int sync_send_fence_entry_locked(struct vcs_cluster *cluster, u64 generat
 
 	strscpy(msg.method, entry->method, sizeof(msg.method));
 	strscpy(msg.reason, entry->reason, sizeof(msg.reason));
-	return vcs_outbox_send_locked(cluster, &msg);
+	return vcs_outbox_queue_locked(cluster, &msg);
 }
 
 /*

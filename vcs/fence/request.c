@@ -109,7 +109,7 @@ static void fence_request_send_locked(struct vcs_fencing *fencing, struct vcs_qu
 	if (req->sent_generation == generation)
 		return;
 	strscpy(msg.reason, req->reason, sizeof(msg.reason));
-	if (!vcs_outbox_send_locked(fencing->cluster, &msg))
+	if (!vcs_outbox_queue_locked(fencing->cluster, &msg))
 		req->sent_generation = generation;
 }
 
@@ -226,8 +226,8 @@ bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 	return votes >= view->quorum || (has_tie_breaker && 2ULL * votes == view->expected_votes);
 }
 
-u64 vcs_fence_check_lease_expiry_locked(struct vcs_fencing *fencing,
-					const struct vcs_fence_entry *entry)
+u64 vcs_fence_report_if_lease_expired_locked(struct vcs_fencing *fencing,
+					     const struct vcs_fence_entry *entry)
 {
 	u64 now = vcs_fence_now_ms();
 

@@ -14,8 +14,8 @@ void vcs_fence_send_requests_locked(struct vcs_fencing *fencing);
  * If the lease of @entry's target has expired, tell all members that the target is powered off.
  * Returns the remaining lease time in ms, or 0 if no lease is running.
  */
-u64 vcs_fence_check_lease_expiry_locked(struct vcs_fencing *fencing,
-					const struct vcs_fence_entry *entry);
+u64 vcs_fence_report_if_lease_expired_locked(struct vcs_fencing *fencing,
+					     const struct vcs_fence_entry *entry);
 
 /*
  * Request that another node be fenced. Returns 0, -ENOENT if the incarnation is neither a member

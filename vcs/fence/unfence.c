@@ -62,7 +62,7 @@ const char *vcs_current_disk_list_locked(const struct vcs_cluster *cluster)
 	return cluster->options.disks;
 }
 
-void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, char *disks)
+void vcs_disk_list_set_pending_locked(struct vcs_cluster *cluster, u64 config_version, char *disks)
 {
 	struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
 
@@ -156,7 +156,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 		vcs_fence_method_put(method);
 }
 
-void vcs_unfence_start(struct vcs_cluster *cluster)
+void vcs_unfence_start_or_update(struct vcs_cluster *cluster)
 {
 	bool disks_changed = apply_pending_disk_list(cluster);
 	struct vcs_unfence_method *um;
@@ -294,7 +294,7 @@ static void send_fence_alive_msg_locked(struct vcs_cluster *cluster, u64 silent_
 	};
 
 	if (cluster->quorate)
-		vcs_outbox_send_locked(cluster, &msg);
+		vcs_outbox_queue_locked(cluster, &msg);
 }
 
 u64 vcs_fence_confirm_membership(struct vcs_unfence *shared)
@@ -335,8 +335,8 @@ EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
  * block the other members forever. Request the fence only if this node's own disks have been
  * responding for DISKS_LOST_MS, so that no node is fenced if the whole storage array fails.
  */
-static void fence_peer_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
-					   const struct vcs_msg *msg)
+static void request_fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
+					      const struct vcs_msg *msg)
 {
 	u64 since_ms = cluster->fences->unfencing.disks_ok_since_ms;
 
@@ -355,7 +355,7 @@ void vcs_fence_receive_alive_msg_locked(struct vcs_cluster *cluster, u32 from,
 	if (vcs_fence_list_find(&fencing->list, from, msg->incarnation))
 		return;
 	if (from != cluster->local_nodeid)
-		fence_peer_if_disk_lost_locked(cluster, from, msg);
+		request_fence_if_disk_lost_locked(cluster, from, msg);
 	else if (msg->incarnation == cluster->incarnation)
 		fencing->unfencing.lease_renewed_ms = max(fencing->unfencing.lease_renewed_ms,
 							  msg->order);

@@ -45,12 +45,12 @@ const char *vcs_current_disk_list_locked(const struct vcs_cluster *cluster);
  * Record @disks as the disk list of nodelist @config_version. An empty string means that the list
  * from the join options still applies. Takes ownership of @disks.
  */
-void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, char *disks);
+void vcs_disk_list_set_pending_locked(struct vcs_cluster *cluster, u64 config_version, char *disks);
 /*
  * Start unfencing with each method, and apply a new disk list. Call from actor_work(), with no lock
  * held, and only while this node is a quorate member. May sleep.
  */
-void vcs_unfence_start(struct vcs_cluster *cluster);
+void vcs_unfence_start_or_update(struct vcs_cluster *cluster);
 /* Call each method's unfence_end(). Call after the provider's leave(), with no lock held. */
 void vcs_unfence_stop(struct vcs_cluster *cluster);
 /*

@@ -316,7 +316,7 @@ bool vcs_fence_upcall_pop_cancelled(struct net *net, u64 id, u64 cookie, u32 own
 }
 
 /* Clear the owner of one request that @owner has accepted. Returns false if there is none. */
-static bool upcall_clear_owner_locked(struct net *net, u32 owner, char *cluster, u64 *id,
+static bool upcall_disown_next_locked(struct net *net, u32 owner, char *cluster, u64 *id,
 				      u32 *nodeid)
 {
 	struct upcall *upcall;
@@ -344,7 +344,7 @@ void vcs_fence_upcall_requeue_accepted(struct net *net, u32 owner)
 
 	for (;;) {
 		spin_lock_bh(&upcalls_lock);
-		found = upcall_clear_owner_locked(net, owner, cluster, &id, &nodeid);
+		found = upcall_disown_next_locked(net, owner, cluster, &id, &nodeid);
 		spin_unlock_bh(&upcalls_lock);
 		if (!found)
 			return;

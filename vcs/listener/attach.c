@@ -48,7 +48,7 @@ static int listener_alloc_private_state(struct vcs_listener *listener)
 
 	if (err)
 		return err;
-	listener->state = vcs_listener_alloc(listener, vcs_listener_callback_work);
+	listener->state = vcs_listener_state_alloc(listener, vcs_listener_callback_work);
 	if (!listener->state)
 		return -ENOMEM;
 	listener->state->net = get_net(listener->net);

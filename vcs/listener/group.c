@@ -208,7 +208,7 @@ static struct vcs_group *group_create(struct vcs_groups *groups, const char *nam
 	return NULL;
 }
 
-static struct vcs_slot *group_alloc_slot(struct vcs_group *group)
+static struct vcs_slot *group_find_slot_for_joiner(struct vcs_group *group)
 {
 	if (group_count_slots(group, VCS_SLOT_MEMBER) +
 		    group_count_slots(group, VCS_SLOT_JOINING) >=
@@ -233,7 +233,7 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 	slot = vcs_group_find_slot(group, nodeid, incarnation);
 	if (slot)
 		return slot->listener == listener ? -EALREADY : -EBUSY;
-	slot = group_alloc_slot(group);
+	slot = group_find_slot_for_joiner(group);
 	if (!slot)
 		return -ENOSPC;
 	slot->nodeid = nodeid;
@@ -285,8 +285,8 @@ static struct vcs_group *find_recovering_group(struct vcs_groups *groups, u64 se
 	return NULL;
 }
 
-int vcs_groups_set_recovery_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
-				 u64 incarnation, enum vcs_slot_step step)
+int vcs_groups_apply_recovery_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
+				   u64 incarnation, enum vcs_slot_step step)
 {
 	struct vcs_group *group = find_recovering_group(groups, seq);
 	struct vcs_slot *slot;

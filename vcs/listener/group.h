@@ -142,8 +142,8 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 		     u32 listener, enum vcs_slot_state how);
 /* Record that a member is STOPPED or DONE. Returns -ESTALE unless recovery @seq is in progress. */
-int vcs_groups_set_recovery_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
-				 u64 incarnation, enum vcs_slot_step step);
+int vcs_groups_apply_recovery_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
+				   u64 incarnation, enum vcs_slot_step step);
 /*
  * Begin a recovery that reports @slot as a new member. Used when a new user-space client has taken
  * over the slot's listener.

@@ -90,7 +90,7 @@ void vcs_find_stateful_departed_nodes_locked(struct vcs_cluster *cluster,
  * Remove fenced incarnations from the groups, even if they are still in the view (safety.rst, S4).
  * If a node is only storage-fenced but a group needs it powered off, request a power fence.
  */
-static void groups_remove_fenced_nodes_locked(struct vcs_cluster *cluster)
+static void groups_apply_fence_results_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_fence_list *fences = vcs_cluster_fence_list_locked(cluster);
 	struct vcs_fence_entry *entry;
@@ -124,7 +124,7 @@ void vcs_groups_apply_view_locked(struct vcs_cluster *cluster,
 	vcs_groups_apply_view(cluster->groups, update->generation, update->members,
 			      update->nr_members, update->departed,
 			      update->nr_departed);
-	groups_remove_fenced_nodes_locked(cluster);
+	groups_apply_fence_results_locked(cluster);
 }
 
 static enum vcs_group_phase slot_to_group_phase(const struct vcs_group *group,
@@ -245,8 +245,8 @@ static void receive_progress_reports_locked(struct vcs_cluster *cluster,
 
 	for (pos = 0; pos + sizeof(wire) <= bytes->len; pos += sizeof(wire)) {
 		memcpy(&wire, bytes->data + pos, sizeof(wire));
-		vcs_groups_set_recovery_step(cluster->groups, le64_to_cpu(wire.recovery_seq),
-					     from->nodeid, from->incarnation, wire.step);
+		vcs_groups_apply_recovery_step(cluster->groups, le64_to_cpu(wire.recovery_seq),
+					       from->nodeid, from->incarnation, wire.step);
 	}
 }
 
@@ -338,7 +338,7 @@ static int send_sync_group_msg_locked(struct vcs_cluster *cluster, u64 generatio
 	};
 
 	strscpy(msg.name, group->name, sizeof(msg.name));
-	return vcs_outbox_send_locked(cluster, &msg);
+	return vcs_outbox_queue_locked(cluster, &msg);
 }
 
 static int send_sync_slots_msg_locked(struct vcs_cluster *cluster, u64 generation,
@@ -372,7 +372,7 @@ static int send_sync_slots_msg_locked(struct vcs_cluster *cluster, u64 generatio
 		};
 	}
 	msg.bytes.len = nr * sizeof(wire[0]);
-	return nr ? vcs_outbox_send_locked(cluster, &msg) : 0;
+	return nr ? vcs_outbox_queue_locked(cluster, &msg) : 0;
 }
 
 /* For each group, send one SYNC_GROUP message followed by its SYNC_SLOTS messages. */
@@ -452,7 +452,7 @@ static const struct vcs_msg_handler groups_msg_handler = {
 		 BIT_ULL(VCS_MSG_GROUP_READ) |
 		 BIT_ULL(VCS_MSG_SYNC_GROUP) | BIT_ULL(VCS_MSG_SYNC_SLOTS),
 	.deliver_locked = groups_dispatch_msg_locked,
-	.post_deliver_locked = groups_remove_fenced_nodes_locked,
+	.post_deliver_locked = groups_apply_fence_results_locked,
 	.sync_send_locked = groups_send_state_locked,
 	.sync_apply_locked = groups_apply_state_msg_locked,
 };
@@ -498,7 +498,7 @@ static noinline int send_resync_locked(struct vcs_cluster *cluster, u32 listener
 		.listener = listener,
 	};
 
-	return vcs_outbox_send_locked(cluster, &msg);
+	return vcs_outbox_queue_locked(cluster, &msg);
 }
 
 static noinline int send_nr_msgs_read_locked(struct vcs_cluster *cluster, u32 listener, u64 read)
@@ -509,7 +509,7 @@ static noinline int send_nr_msgs_read_locked(struct vcs_cluster *cluster, u32 li
 		.messages = read,
 	};
 
-	return vcs_outbox_send_locked(cluster, &msg);
+	return vcs_outbox_queue_locked(cluster, &msg);
 }
 
 static bool group_batch_append(struct group_batch *batch, const void *data, size_t len)
@@ -564,7 +564,7 @@ static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_
 	};
 
 	vcs_hostname_get_local(msg.hostname, sizeof(msg.hostname));
-	return vcs_outbox_send_locked(cluster, &msg);
+	return vcs_outbox_queue_locked(cluster, &msg);
 }
 
 /*

@@ -148,7 +148,7 @@ find_member_not_yet_stopped_locked(const struct vcs_listener_state *st)
 	return vcs_group_find_lagging_member(group, VCS_STEP_STOPPED);
 }
 
-static void fence_member_not_yet_stopped_locked(struct vcs_listener_state *st)
+static void request_fence_of_lagging_member_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
 	const struct vcs_slot *slot = find_member_not_yet_stopped_locked(st);
@@ -232,7 +232,7 @@ static bool listener_is_blocking_group(const struct vcs_listener_state *st)
  * timeout. If it is waiting for another member to stop, request a fence of that member. Returns the
  * delay until the next check in ms, or 0 if no further check is needed.
  */
-static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
+static s64 listeners_handle_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
 {
 	struct vcs_listener_state *st;
 	s64 left, next = 0;
@@ -242,7 +242,7 @@ static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *bl
 			continue;
 		left = timeout_remaining_ms(st);
 		if (left <= 0 && !listener_is_waiting_for_consumer(st)) {
-			fence_member_not_yet_stopped_locked(st);
+			request_fence_of_lagging_member_locked(st);
 			left = TIMEOUT_RECHECK_MS;
 		} else if (left <= 0) {
 			listener_report_timeout_locked(st);
@@ -265,7 +265,7 @@ void vcs_listeners_timeout_work(struct work_struct *work)
 
 	mutex_lock(&cluster->lock);
 	if (cluster->state != VCS_CLUSTER_LEFT)
-		next = listeners_check_timeouts_locked(cluster, &blocks_group);
+		next = listeners_handle_timeouts_locked(cluster, &blocks_group);
 	if (blocks_group && cluster->options.timeout_policy != VCS_TIMEOUT_POLICY_REPORT) {
 		cluster->self_evict_reason = "a listener callback timed out";
 		vcs_subsys_notify_change_locked(cluster);

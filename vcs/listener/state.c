@@ -32,7 +32,7 @@ bool vcs_listener_name_is_valid(const char *name)
 	       strcmp(name, "..");
 }
 
-struct vcs_listener_state *vcs_listener_alloc(struct vcs_listener *listener, work_func_t fn)
+struct vcs_listener_state *vcs_listener_state_alloc(struct vcs_listener *listener, work_func_t fn)
 {
 	static struct lock_class_key calls_key;
 	struct vcs_listener_state *st = kzalloc(sizeof(*st), GFP_KERNEL);

@@ -153,7 +153,7 @@ static inline struct vcs_cluster *vcs_listener_cluster(const struct vcs_listener
 }
 
 bool vcs_listener_name_is_valid(const char *name);
-struct vcs_listener_state *vcs_listener_alloc(struct vcs_listener *listener, work_func_t fn);
+struct vcs_listener_state *vcs_listener_state_alloc(struct vcs_listener *listener, work_func_t fn);
 void vcs_listener_state_put(struct vcs_listener_state *st);
 /* Look up a listener by registration number. Returns NULL if the listener has unregistered. */
 struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,

@@ -133,7 +133,7 @@ static void user_notify_client_work(struct work_struct *work)
 	user_listener_put(user);
 }
 
-static void user_retry_notify_client_locked(struct vcs_user *user)
+static void user_schedule_notify_retry_locked(struct vcs_user *user)
 {
 	lockdep_assert_held(&user->lock);
 	user->notified = false;
@@ -159,7 +159,7 @@ static struct vcs_user *to_user_listener(struct vcs_listener *listener)
 	return container_of(listener, struct vcs_user, listener);
 }
 
-static void user_stop_cb(struct vcs_listener *listener)
+static void user_on_stop(struct vcs_listener *listener)
 {
 	struct vcs_user *user = to_user_listener(listener);
 	bool stopped, stale;
@@ -184,7 +184,7 @@ static void user_stop_cb(struct vcs_listener *listener)
 		vcs_listener_stopped(listener);
 }
 
-static void user_start_cb(struct vcs_listener *listener, const struct vcs_change *change)
+static void user_on_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	struct vcs_user *user = to_user_listener(listener);
 
@@ -201,7 +201,7 @@ static void user_start_cb(struct vcs_listener *listener, const struct vcs_change
  * over the listener would otherwise get a stray finish(), meant for the previous client, after its
  * own first stop() or start().
  */
-static void user_finish_cb(struct vcs_listener *listener)
+static void user_on_finish(struct vcs_listener *listener)
 {
 	struct vcs_user *user = to_user_listener(listener);
 
@@ -211,7 +211,7 @@ static void user_finish_cb(struct vcs_listener *listener)
 	mutex_unlock(&user->lock);
 }
 
-static void user_message_cb(struct vcs_listener *listener, u32 nodeid,
+static void user_on_message(struct vcs_listener *listener, u32 nodeid,
 			    const void *data, size_t len)
 {
 	struct vcs_user *user = to_user_listener(listener);
@@ -244,7 +244,7 @@ static void user_queue_cluster_changed_locked(struct vcs_user *user)
 	user_queue_callback_locked(user, VCS_LISTENER_CB_CLUSTER_CHANGED);
 }
 
-static void user_cluster_changed_cb(struct vcs_listener *listener, bool quorate)
+static void user_on_cluster_changed(struct vcs_listener *listener, bool quorate)
 {
 	struct vcs_user *user = to_user_listener(listener);
 
@@ -254,7 +254,7 @@ static void user_cluster_changed_cb(struct vcs_listener *listener, bool quorate)
 	mutex_unlock(&user->lock);
 }
 
-static void user_ended_cb(struct vcs_listener *listener, int error)
+static void user_on_ended(struct vcs_listener *listener, int error)
 {
 	struct vcs_user *user = to_user_listener(listener);
 
@@ -268,12 +268,12 @@ static void user_ended_cb(struct vcs_listener *listener, int error)
 }
 
 static const struct vcs_listener_ops user_ops = {
-	.stop = user_stop_cb,
-	.start = user_start_cb,
-	.finish = user_finish_cb,
-	.message = user_message_cb,
-	.cluster_changed = user_cluster_changed_cb,
-	.ended = user_ended_cb,
+	.stop = user_on_stop,
+	.start = user_on_start,
+	.finish = user_on_finish,
+	.message = user_on_message,
+	.cluster_changed = user_on_cluster_changed,
+	.ended = user_on_ended,
 };
 
 static bool user_listener_unlink(struct vcs_user *user)
@@ -373,7 +373,7 @@ static void user_watchdog_work(struct work_struct *work)
 		 * Notify the client again, in case its attempt to fetch the callback failed with
 		 * -ENOMEM.
 		 */
-		user_retry_notify_client_locked(user);
+		user_schedule_notify_retry_locked(user);
 		user_start_watchdog_locked(user);
 	}
 	mutex_unlock(&user->lock);
@@ -663,7 +663,7 @@ static int user_fetch_callback_locked(struct vcs_user *user,
 	lockdep_assert_held(&user->lock);
 	err = fill(&call, arg);
 	if (err) {
-		user_retry_notify_client_locked(user);
+		user_schedule_notify_retry_locked(user);
 		return err;
 	}
 	user->notified = false;
@@ -710,14 +710,14 @@ int vcs_user_next_callback(u64 cookie, u64 received,
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_next_callback);
 
-void vcs_user_retry_notify(u64 cookie)
+void vcs_user_schedule_notify_retry(u64 cookie)
 {
 	struct vcs_user *user = client_get_and_lock(cookie);
 
 	if (!user)
 		return;
 	mutex_lock(&user->lock);
-	user_retry_notify_client_locked(user);
+	user_schedule_notify_retry_locked(user);
 	mutex_unlock(&user->lock);
 	client_unlock_and_put(user, 0);
 }

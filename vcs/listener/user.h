@@ -69,7 +69,7 @@ int vcs_user_next_callback(u64 cookie, u64 received,
 			   int (*fill)(const struct vcs_user_call *call, void *arg),
 			   void *arg);
 /* Notify the client again, because the fetched callback could not be sent. */
-void vcs_user_retry_notify(u64 cookie);
+void vcs_user_schedule_notify_retry(u64 cookie);
 int vcs_user_complete_stop(u64 cookie);
 int vcs_user_complete_start(u64 cookie, u64 seq, int error);
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len);

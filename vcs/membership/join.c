@@ -191,8 +191,8 @@ static struct vcs_cluster *cluster_alloc(struct net *net, const char *name,
 	return cluster;
 }
 
-static int check_eviction_reboot_permission(struct vcs_cluster *cluster, bool cap_sys_boot,
-					    char *bad_opt, size_t bad_opt_len)
+static int init_eviction_reboot_permission(struct vcs_cluster *cluster, bool cap_sys_boot,
+					   char *bad_opt, size_t bad_opt_len)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
 
@@ -250,8 +250,8 @@ static int cluster_apply_join_request(struct vcs_cluster *cluster,
 				&cluster->join_options, bad_opt, bad_opt_len);
 	if (err)
 		return err;
-	err = check_eviction_reboot_permission(cluster, request->cap_sys_boot,
-					       bad_opt, bad_opt_len);
+	err = init_eviction_reboot_permission(cluster, request->cap_sys_boot,
+					      bad_opt, bad_opt_len);
 	if (err)
 		return err;
 	if (request->key) {
@@ -288,7 +288,7 @@ static int name_conflict_errno(const struct vcs_cluster *cluster,
 }
 
 /* Adds @cluster to its namespace and sysfs, and queues join_work. Pins vcs.ko until teardown. */
-static int cluster_register_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
+static int cluster_add_and_queue_join_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	struct vcs_cluster *other, *ended;
 	int err;
@@ -343,7 +343,7 @@ int __vcs_join_cluster(struct net *net, const struct vcs_join_request *request,
 		 */
 		noio = memalloc_noio_save();
 		mutex_lock(&vn->lock);
-		err = cluster_register_locked(vn, cluster);
+		err = cluster_add_and_queue_join_locked(vn, cluster);
 		mutex_unlock(&vn->lock);
 		memalloc_noio_restore(noio);
 	}

@@ -176,7 +176,7 @@ void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
 		vcs_cluster_queue_leave_work(cluster);
 }
 
-static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
+static void begin_clean_leave_locked(struct vcs_cluster *cluster, bool force)
 {
 	/*
 	 * Do not defer the leave while the provider's join() is running: deferring queues
@@ -239,7 +239,7 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED,
 						  "forced leave");
 	} else {
-		leave_cleanly_locked(cluster, force);
+		begin_clean_leave_locked(cluster, force);
 	}
 	mutex_unlock(&cluster->lock);
 	return err;

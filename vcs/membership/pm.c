@@ -43,7 +43,7 @@ static void for_all_clusters(cluster_fn fn, void *arg)
  * Starts leaving @cluster, and makes the reboot wait for the leave. If a leave is already in
  * progress (-ESHUTDOWN), the reboot waits for that leave.
  */
-static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
+static void request_leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 {
 	int err;
 
@@ -61,7 +61,7 @@ static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
  */
 static int reboot_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
-	for_all_clusters(leave_for_reboot, NULL);
+	for_all_clusters(request_leave_for_reboot, NULL);
 	vcs_wait_for_reboot_blockers(REBOOT_LEAVE_TIMEOUT_MS);
 	return NOTIFY_DONE;
 }

@@ -238,7 +238,7 @@ static void send_diverged_msg_locked(struct vcs_cluster *cluster)
 	if (!outbox->diverged || outbox->divergence_reported)
 		return;
 	strscpy(msg.reason, outbox->violation, sizeof(msg.reason));
-	outbox->divergence_reported = !vcs_outbox_send_locked(cluster, &msg);
+	outbox->divergence_reported = !vcs_outbox_queue_locked(cluster, &msg);
 }
 
 static const struct vcs_subsys outbox_subsys = {
@@ -301,7 +301,7 @@ static u8 newest_common_wire_format_locked(struct vcs_cluster *cluster)
 	return max_t(u8, format, VCS_FORMAT_FIRST);
 }
 
-int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
+int vcs_outbox_queue_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
 	u32 max = msg->type == VCS_MSG_GROUP_MESSAGE ? OUTBOX_GROUP_MESSAGES_MAX :
 						       OUTBOX_MAX;
@@ -386,7 +386,7 @@ static int sync_send_end_marker_locked(struct vcs_cluster *cluster)
 	/* Tell the new members if the fence list is incomplete (safety.rst, G4). */
 	if (!cluster->sync->rule.have_state || sync_state_is_incomplete_locked(cluster))
 		msg.flags |= VCS_SYNC_INCOMPLETE;
-	return vcs_outbox_send_locked(cluster, &msg);
+	return vcs_outbox_queue_locked(cluster, &msg);
 }
 
 /* Send the replicated state to new members. Resumes where a previous call had to stop. */
@@ -496,7 +496,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 	lockdep_assert_held(&cluster->lock);
 	if (msg->type < VCS_MSG_SYNC_CAPABLE || msg->type > VCS_MSG_SYNC_END)
 		return msg_call_handler_locked(cluster, from, msg);
-	switch (vcs_sync_rule_classify_msg(&sync->rule, from, msg)) {
+	switch (vcs_sync_rule_apply_msg(&sync->rule, from, msg)) {
 	case VCS_SYNC_IGNORE:
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
 			"ignored %s for generation %llu from {node %u}; expected generation %llu from {node %u}",

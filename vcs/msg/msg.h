@@ -19,7 +19,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster);
  * is no view yet or the provider is gone or faulty, or -ENOMEM or -EAGAIN on a temporary failure.
  * After a temporary failure, vcs_subsys_notify_change_locked() is called when a retry may succeed.
  */
-int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
+int vcs_outbox_queue_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 /* Empty the outbox. Call before the fencing and state transfer code sees a new view. */
 void vcs_outbox_apply_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */

@@ -55,8 +55,8 @@ void vcs_sync_rule_apply_view(struct vcs_sync_rule *rule, const struct vcs_view 
 }
 
 /* Decide how to handle a SYNC message. Updates @rule if the result is VCS_SYNC_ENDED. */
-enum vcs_sync_verdict vcs_sync_rule_classify_msg(struct vcs_sync_rule *rule, u32 from,
-						 const struct vcs_msg *msg)
+enum vcs_sync_verdict vcs_sync_rule_apply_msg(struct vcs_sync_rule *rule, u32 from,
+					      const struct vcs_msg *msg)
 {
 	if (rule->done || from != rule->sender ||
 	    msg->generation != rule->generation)

@@ -25,8 +25,8 @@ enum vcs_sync_verdict {
 };
 
 void vcs_sync_rule_apply_view(struct vcs_sync_rule *rule, const struct vcs_view *view);
-enum vcs_sync_verdict vcs_sync_rule_classify_msg(struct vcs_sync_rule *rule, u32 from,
-						 const struct vcs_msg *msg);
+enum vcs_sync_verdict vcs_sync_rule_apply_msg(struct vcs_sync_rule *rule, u32 from,
+					      const struct vcs_msg *msg);
 bool vcs_sync_rule_blocks_leave(const struct vcs_sync_rule *rule,
 				const struct vcs_view *view);
 

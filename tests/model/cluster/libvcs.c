@@ -277,7 +277,8 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 	do {
 		if (random_chance(libvcs_failure_rate)) {
 			/* Notify again, as the kernel does when it fails to send a reply. */
-			listener_call(listener, (vcs_user_retry_notify(listener->cookie), 0));
+			listener_call(listener,
+				      (vcs_user_schedule_notify_retry(listener->cookie), 0));
 			err = -ENOBUFS;
 			break;
 		}

@@ -268,8 +268,8 @@ void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data)
 		vcs_groups_leave(groups, from, incarnation, data[2], VCS_SLOT_LEFT);
 		break;
 	case STEP:
-		vcs_groups_set_recovery_step(groups, get_unaligned_le64(data + 4), from,
-					     incarnation, data[3]);
+		vcs_groups_apply_recovery_step(groups, get_unaligned_le64(data + 4), from,
+					       incarnation, data[3]);
 		break;
 	}
 }
