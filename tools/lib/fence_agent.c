@@ -97,7 +97,7 @@ static int create_stdin_memfd(const struct device *device, const char *action)
 	return -1;
 }
 
-static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
+static void agent_exec_in_child(const struct agent *agent, int in, int out, pid_t daemon)
 {
 	const struct device *device = agent->device;
 	static const struct subreaper subreaper = { .name = "fence-subreaper" };
@@ -134,7 +134,7 @@ static bool read_output(struct agent *agent)
 	return len > 0;
 }
 
-static void on_output_readable(struct watch *watch)
+static void on_agent_output(struct watch *watch)
 {
 	read_output(watch_owner(watch, struct agent, pipe));
 }
@@ -255,7 +255,7 @@ static int agent_spawn(struct agent *agent, const char *action)
 	}
 	agent->pid = fork();
 	if (!agent->pid)
-		agent_exec(agent, in, out[1], daemon);
+		agent_exec_in_child(agent, in, out[1], daemon);
 	close(in);
 	close(out[1]);
 	if (agent->pid < 0) {
@@ -263,7 +263,7 @@ static int agent_spawn(struct agent *agent, const char *action)
 		return -1;
 	}
 	fcntl(out[0], F_SETFL, O_NONBLOCK);
-	loop_watch(agent->loop, &agent->pipe, out[0], on_output_readable);
+	loop_watch(agent->loop, &agent->pipe, out[0], on_agent_output);
 	pidfd = pidfd_open(agent->pid, 0);
 	if (pidfd < 0)
 		err(1, "pidfd_open");

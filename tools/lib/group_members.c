@@ -41,7 +41,7 @@ struct group_search {
 	char *group;
 };
 
-static void find_group_of_node_cb(const struct group_member *member, void *arg)
+static void copy_group_if_node_matches(const struct group_member *member, void *arg)
 {
 	struct group_search *search = arg;
 
@@ -54,5 +54,5 @@ int find_group_of_node(const char *cluster, uint32_t nodeid, char *group)
 	struct group_search search = { nodeid, group };
 
 	*group = '\0';
-	return group_members_walk(cluster, find_group_of_node_cb, &search);
+	return group_members_walk(cluster, copy_group_if_node_matches, &search);
 }

@@ -26,7 +26,7 @@ const char *link_addr_text(const struct link_addr *addr, char text[INET6_ADDRSTR
 	return text;
 }
 
-static struct link_addr link_addr_from_socket(const struct sockaddr *sa)
+static struct link_addr link_addr_from_sockaddr(const struct sockaddr *sa)
 {
 	struct link_addr addr = { 0 };
 
@@ -41,7 +41,7 @@ static struct link_addr link_addr_from_socket(const struct sockaddr *sa)
 	return addr;
 }
 
-struct sockaddr_storage link_addr_to_socket(const struct link_addr *addr)
+struct sockaddr_storage link_addr_to_sockaddr(const struct link_addr *addr)
 {
 	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_addr = addr->addr };
 	struct sockaddr_in in = { .sin_family = addr->family };
@@ -68,7 +68,7 @@ static void parse_link(const struct vcs_message *message, void *arg)
 
 	if (link >= VCS_LINKS_MAX)
 		return;
-	links->addr[link] = link_addr_from_socket((struct sockaddr *)&addr);
+	links->addr[link] = link_addr_from_sockaddr((struct sockaddr *)&addr);
 	links->state[link] = vcs_message_u32(message, VCS_A_LINK_STATE);
 }
 
@@ -147,7 +147,7 @@ static void add_corosync_node(void *arg, const struct corosync_node *section)
 		if (!*host)
 			continue;
 		if (!getaddrinfo(host, NULL, &hints, &found)) {
-			node->addr[link] = link_addr_from_socket(found->ai_addr);
+			node->addr[link] = link_addr_from_sockaddr(found->ai_addr);
 			freeaddrinfo(found);
 			continue;
 		}
@@ -204,7 +204,7 @@ static void parse_member_address(const struct vcs_message *message, void *arg)
 
 	for (size_t i = 0; i < links->nr && addr.ss_family; i++)
 		if (links->nodes[i].nodeid == vcs_message_u32(message, VCS_A_NODEID))
-			links->nodes[i].addr[0] = link_addr_from_socket((struct sockaddr *)&addr);
+			links->nodes[i].addr[0] = link_addr_from_sockaddr((struct sockaddr *)&addr);
 }
 
 bool cluster_links_update(struct cluster_links *links, struct vcs_client *client,
@@ -242,10 +242,10 @@ bool link_interface_find(struct link_interface *interface, const struct link_add
 	if (!addr->family || getifaddrs(&all))
 		return false;
 	for (entry = all; entry; entry = entry->ifa_next) {
-		interface->addr = link_addr_from_socket(entry->ifa_addr);
+		interface->addr = link_addr_from_sockaddr(entry->ifa_addr);
 		if (entry->ifa_flags & IFF_LOOPBACK || !link_addr_equal(&interface->addr, addr))
 			continue;
-		interface->netmask = link_addr_from_socket(entry->ifa_netmask);
+		interface->netmask = link_addr_from_sockaddr(entry->ifa_netmask);
 		/* An IPv4 address may have a label, such as "eth0:1". */
 		snprintf(interface->name, sizeof(interface->name), "%.*s",
 			 (int)strcspn(entry->ifa_name, ":"), entry->ifa_name);

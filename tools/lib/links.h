@@ -36,7 +36,7 @@ struct cluster_links {
 bool link_addr_parse(struct link_addr *addr, const char *text);
 /* Formats @addr into @text and returns @text. An unused link gives an empty string. */
 const char *link_addr_text(const struct link_addr *addr, char text[INET6_ADDRSTRLEN]);
-struct sockaddr_storage link_addr_to_socket(const struct link_addr *addr);
+struct sockaddr_storage link_addr_to_sockaddr(const struct link_addr *addr);
 
 static inline size_t link_addr_len(const struct link_addr *addr)
 {

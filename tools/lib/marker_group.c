@@ -42,7 +42,7 @@ static void marker_group_close(struct marker_group *marker)
 	marker->is_member = false;
 }
 
-int marker_group_join(struct marker_group *marker, const char *cluster)
+int marker_group_start_join(struct marker_group *marker, const char *cluster)
 {
 	static const struct vcs_listener_ops ops = {
 		.size = sizeof(ops),

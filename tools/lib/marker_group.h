@@ -24,7 +24,7 @@ struct marker_group {
  * negative errno. After a rejection, repeated calls retry the join at intervals, and return the
  * rejection's error until an attempt has succeeded.
  */
-int marker_group_join(struct marker_group *marker, const char *cluster);
+int marker_group_start_join(struct marker_group *marker, const char *cluster);
 /* Leaves the group, if this node has joined it. Returns false if the caller must retry. */
 bool marker_group_leave(struct marker_group *marker);
 /* Returns the descriptor to poll for marker_group_dispatch(), or -1. */

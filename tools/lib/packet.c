@@ -77,7 +77,7 @@ int packet_open_sniffer_socket(int family, const void *address)
 	return -1;
 }
 
-const char *packet_describe_sender(int fd, char text[PACKET_SENDER_MAX])
+const char *packet_read_and_describe_sender(int fd, char text[PACKET_SENDER_MAX])
 {
 	struct sockaddr_ll from = { 0 };
 	const unsigned char *mac = from.sll_addr;

@@ -18,6 +18,6 @@ int packet_open_sniffer_socket(int family, const void *address);
  * Read a packet from the sniffer socket @fd. Write the packet's source MAC address and the
  * receiving interface to @text. Returns @text.
  */
-const char *packet_describe_sender(int fd, char text[PACKET_SENDER_MAX]);
+const char *packet_read_and_describe_sender(int fd, char text[PACKET_SENDER_MAX]);
 
 #endif

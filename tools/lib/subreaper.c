@@ -80,7 +80,7 @@ static void kill_command_tree(pid_t command)
  * Returns true if the command has exited, and reaps any other exited children. The command itself
  * is left a zombie, so that its process group ID cannot be reused.
  */
-static bool command_has_exited(pid_t command, siginfo_t *info)
+static bool reap_orphans_and_poll_command(pid_t command, siginfo_t *info)
 {
 	for (;;) {
 		info->si_pid = 0;
@@ -132,7 +132,7 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 	siginfo_t info;
 	int sig;
 
-	while (!command_has_exited(command, &info)) {
+	while (!reap_orphans_and_poll_command(command, &info)) {
 		sig = sigwaitinfo(all, NULL);
 		if (getppid() != parent_pid)
 			kill_command_and_exit(command, subreaper);

@@ -187,7 +187,7 @@ static bool is_same_request(const struct check_msg *a, const struct check_msg *b
 
 /* Answering requests */
 
-static void answer_marker_request_locked(struct request *request, enum msg_type answer)
+static void queue_marker_answer_locked(struct request *request, enum msg_type answer)
 {
 	request->msg.type = answer;
 	request->state = REQUEST_ANSWERED;
@@ -209,7 +209,7 @@ static void *marker_write_thread(void *arg)
 			 job->msg.ls_name, error);
 	pthread_mutex_lock(&lock);
 	if (request->state == REQUEST_WRITING && is_same_request(&request->msg, &job->msg))
-		answer_marker_request_locked(request, error ? MSG_CANNOT_WRITE : MSG_WRITTEN);
+		queue_marker_answer_locked(request, error ? MSG_CANNOT_WRITE : MSG_WRITTEN);
 	nr_writes--;
 	writes_progress_ms = now_ms();
 	pthread_mutex_unlock(&lock);
@@ -247,7 +247,7 @@ static void serve_marker_request_locked(struct request *request)
 	if (disk && disk->device)
 		start_marker_write_locked(request, disk->device);
 	else
-		answer_marker_request_locked(request, disk ? MSG_CANNOT_WRITE : MSG_NOT_MOUNTED);
+		queue_marker_answer_locked(request, disk ? MSG_CANNOT_WRITE : MSG_NOT_MOUNTED);
 }
 
 static void receive_marker_request_locked(const struct check_msg *msg)
@@ -349,7 +349,7 @@ struct member_query {
 	uint32_t found_nodeid;
 };
 
-static void find_marker_writer_cb(const struct group_member *member, void *arg)
+static void note_possible_marker_writer(const struct group_member *member, void *arg)
 {
 	const char *ls_name = dlm_group_lockspace_name(member->group);
 	struct member_query *query = arg;
@@ -376,7 +376,7 @@ static bool no_peer_can_write_marker(const char *ls_name, const struct answers *
 				     uint32_t local_nodeid)
 {
 	struct member_query query = { ls_name, answers, local_nodeid, 0 };
-	int err = group_members_walk(cluster, find_marker_writer_cb, &query);
+	int err = group_members_walk(cluster, note_possible_marker_writer, &query);
 
 	pthread_mutex_lock(&lock);
 	check.absent_nodeid = query.found_nodeid;
@@ -462,7 +462,7 @@ static int finish_or_retry_disk_check(struct lockspace_disk *disk, int result)
 	return result;
 }
 
-static int request_marker_write(struct lockspace_disk *disk)
+static int queue_marker_request(struct lockspace_disk *disk)
 {
 	if (now_ms() < check.request_at_ms)
 		return -EAGAIN;
@@ -535,7 +535,7 @@ int disk_check_poll(struct lockspace_disk *disk)
 		log_kmsg_error("%s: the mount is waiting for another node to verify the disk: %s",
 			       disk->ls_name, "run \"vcsctl status\" to see why");
 	}
-	return state == CHECK_IDLE ? request_marker_write(disk) :
+	return state == CHECK_IDLE ? queue_marker_request(disk) :
 				     evaluate_marker_answers(disk, &answers, local_nodeid);
 }
 

@@ -29,7 +29,7 @@ static void remove_subdir(const char *name, void *dir)
 	configfs_rmdir(path);
 }
 
-static void clear_members_cb(const char *ls_name, void *arg)
+static void clear_lockspace_members(const char *ls_name, void *arg)
 {
 	(void)arg;
 	dlm_ls_clear_members(ls_name);
@@ -37,7 +37,7 @@ static void clear_members_cb(const char *ls_name, void *arg)
 
 static void remove_configfs_entries(void)
 {
-	sysfs_walk_dirs(SPACES, clear_members_cb, NULL);
+	sysfs_walk_dirs(SPACES, clear_lockspace_members, NULL);
 	sysfs_walk_dirs(COMMS, remove_subdir, COMMS);
 }
 
@@ -112,7 +112,7 @@ bool dlm_ls_exists(const char *ls_name)
 	return sysfs_may_exist(path);
 }
 
-static void set_found_cb(const char *ls_name, void *arg)
+static void note_lockspace_found(const char *ls_name, void *arg)
 {
 	(void)ls_name;
 	*(bool *)arg = true;
@@ -122,7 +122,7 @@ bool dlm_has_lockspaces(void)
 {
 	bool any = false;
 
-	return !sysfs_walk_dirs(SYSFS, set_found_cb, &any) || any;
+	return !sysfs_walk_dirs(SYSFS, note_lockspace_found, &any) || any;
 }
 
 uint32_t dlm_ls_global_id(const char *ls_name)

@@ -83,7 +83,7 @@ static void record_ping_replies(unsigned int link)
 
 /* Routing */
 
-static bool peer_ratelimit_allows_log(struct peer *peer)
+static bool peer_take_log_allowance(struct peer *peer)
 {
 	if (peer->logged_ms && now_ms() - peer->logged_ms < LOG_INTERVAL_MS)
 		return false;
@@ -103,8 +103,8 @@ static int peer_apply_route(const struct peer *peer)
 
 static bool peer_test_tcp(const struct peer *peer)
 {
-	struct reach_node node = { .addr = link_addr_to_socket(&peer->links.addr[0]) };
-	struct sockaddr_storage from = link_addr_to_socket(&local.addr[0]);
+	struct reach_node node = { .addr = link_addr_to_sockaddr(&peer->links.addr[0]) };
+	struct sockaddr_storage from = link_addr_to_sockaddr(&local.addr[0]);
 
 	if (tcp_probe_reachability(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
 		return true;
@@ -119,7 +119,7 @@ static void peer_update_route(struct peer *peer)
 	unsigned int usable = peer->replied & ~peer->unroutable, old = peer->choice.link;
 	int ret;
 
-	if (failover_tcp_test_is_due(&peer->choice, usable) &&
+	if (failover_count_down_to_tcp_test(&peer->choice, usable) &&
 	    failover_record_tcp_test(&peer->choice, usable, peer_test_tcp(peer)))
 		log_text(LOG_WARNING,
 			 "link %u does not carry the DLM's traffic to node %u; check the link's MTU, and that its firewalls allow TCP port %d",
@@ -135,11 +135,11 @@ static void peer_update_route(struct peer *peer)
 		failover_drop_queued_packets(&local.addr[old], &peer->links.addr[old]);
 	if (ret)
 		peer->unroutable |= 1U << peer->choice.link;
-	if (ret && peer_ratelimit_allows_log(peer))
+	if (ret && peer_take_log_allowance(peer))
 		log_text(LOG_ERR,
 			 "cannot route the DLM's traffic to node %u over link %u: %s; see \"vcsctl check\"",
 			 peer->links.nodeid, peer->choice.link, strerror(-ret));
-	else if (!ret && peer->choice.link != old && peer_ratelimit_allows_log(peer))
+	else if (!ret && peer->choice.link != old && peer_take_log_allowance(peer))
 		log_text(LOG_NOTICE,
 			 "the DLM's traffic to node %u has moved from link %u to link %u",
 			 peer->links.nodeid, old, peer->choice.link);
@@ -230,7 +230,7 @@ static void apply_config(void)
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 		set_local_link_address(link, &needed->addr[link]);
 	/* Walk the kernel's routes, because a previous daemon may have left obsolete ones. */
-	failover_route_for_each(clear_route_if_obsolete);
+	failover_walk_routed_peers(clear_route_if_obsolete);
 	if (self && needed == &none)
 		failover_del_loopback_address(&self->addr[0]);
 }

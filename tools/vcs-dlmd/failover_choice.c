@@ -59,7 +59,7 @@ static unsigned int alternative_links(const struct failover_choice *choice, unsi
 	return choice->is_stalled ? others : others & ~choice->rejected;
 }
 
-bool failover_tcp_test_is_due(struct failover_choice *choice, unsigned int replied)
+bool failover_count_down_to_tcp_test(struct failover_choice *choice, unsigned int replied)
 {
 	bool is_requested = choice->is_stalled;
 

@@ -57,7 +57,7 @@ void failover_choose_link(struct failover_choice *choice, unsigned int replied);
  * Call this once in each round, before failover_choose_link(). Returns true if the caller must test
  * TCP on the chosen link, and pass the result to failover_record_tcp_test().
  */
-bool failover_tcp_test_is_due(struct failover_choice *choice, unsigned int replied);
+bool failover_count_down_to_tcp_test(struct failover_choice *choice, unsigned int replied);
 /* Returns true if the chosen link has been rejected and replaced by another link in @replied. */
 bool failover_record_tcp_test(struct failover_choice *choice, unsigned int replied, bool passed);
 

@@ -51,7 +51,7 @@ static bool attach_reply_filter(const struct ping_socket *sock, bool is_ipv4)
 
 void ping_socket_open(struct ping_socket *sock, const struct link_addr *local)
 {
-	struct sockaddr_storage from = link_addr_to_socket(local);
+	struct sockaddr_storage from = link_addr_to_sockaddr(local);
 	bool is_ipv4 = local->family == AF_INET;
 	int size = SEND_BUFFER;
 
@@ -89,7 +89,7 @@ static uint16_t ping_checksum(const struct ping *ping)
 void ping_send(const struct ping_socket *sock, const struct link_addr *to, uint32_t peer,
 	       uint32_t round)
 {
-	struct sockaddr_storage addr = link_addr_to_socket(to);
+	struct sockaddr_storage addr = link_addr_to_sockaddr(to);
 	struct ping ping = {
 		.type = ICMP6_ECHO_REQUEST,
 		.peer = peer,

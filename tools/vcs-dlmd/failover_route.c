@@ -148,7 +148,7 @@ void failover_route_clear(const struct link_addr *peer)
 	change_rule(RTM_DELRULE, 0, peer);
 }
 
-static int visit_failover_rule(struct nl_msg *msg, void *arg)
+static int parse_failover_rule(struct nl_msg *msg, void *arg)
 {
 	void (**fn)(const struct link_addr *peer) = arg;
 	const struct fib_rule_hdr *rule = nlmsg_data(nlmsg_hdr(msg));
@@ -163,13 +163,13 @@ static int visit_failover_rule(struct nl_msg *msg, void *arg)
 	return NL_OK;
 }
 
-void failover_route_for_each(void (*fn)(const struct link_addr *peer))
+void failover_walk_routed_peers(void (*fn)(const struct link_addr *peer))
 {
 	struct fib_rule_hdr rule = { .family = AF_UNSPEC };
 	struct nl_sock *socket = nl_socket_alloc();
 
 	if (socket && !nl_connect(socket, NETLINK_ROUTE) &&
-	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, visit_failover_rule, &fn) &&
+	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, parse_failover_rule, &fn) &&
 	    nl_send_simple(socket, RTM_GETRULE, NLM_F_DUMP, &rule, sizeof(rule)) >= 0)
 		nl_recvmsgs_default(socket);
 	nl_socket_free(socket);

@@ -12,7 +12,7 @@
 int failover_route_set(const struct link_addr *peer, const struct link_addr *via);
 void failover_route_clear(const struct link_addr *peer);
 /* Call @fn with the address of each peer that has a route. @fn may clear that route. */
-void failover_route_for_each(void (*fn)(const struct link_addr *peer));
+void failover_walk_routed_peers(void (*fn)(const struct link_addr *peer));
 /*
  * Discard the packets that wait for ARP or neighbour discovery to resolve @peer, on the interface
  * that has the address @local.

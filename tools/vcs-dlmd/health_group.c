@@ -263,7 +263,7 @@ static void reset_new_node_conns(void)
  * Called when all members have sent their report. Reject the new nodes that have a broken link, and
  * begin to reset the DLM connections to the new nodes.
  */
-static void reject_new_nodes_or_reset_conns(void)
+static void reject_new_nodes_and_reset_conns(void)
 {
 	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, older_daemons = 0, rejected;
 	size_t i;
@@ -387,7 +387,7 @@ static void on_health_group_message(struct vcs_listener *l, uint32_t nodeid, con
 	unreported &= ~BIT(i);
 	if (unreported)
 		return;
-	reject_new_nodes_or_reset_conns();
+	reject_new_nodes_and_reset_conns();
 	phase = PHASE_SEND_DONE;
 }
 
@@ -481,7 +481,7 @@ static void join_or_leave_group(void)
 	if (should_join && !listener)
 		join_group(admitted);
 	if (listener && has_dlm_fix)
-		marker_group_join(&fix_group, cluster);
+		marker_group_start_join(&fix_group, cluster);
 }
 
 static void dispatch_group_events(void)
@@ -594,7 +594,7 @@ static uint32_t find_node_with_pending_conn_reset(void)
 }
 
 /* Set *@nodeid if @member's node is in a vcs-dlmd lockspace but not in the health group. */
-static void find_missing_daemon_cb(const struct group_member *member, void *nodeid)
+static void note_node_without_daemon(const struct group_member *member, void *nodeid)
 {
 	if (!dlm_group_lockspace_name(member->group) || member->level != VCS_LEVEL_LOCK)
 		return;
@@ -623,7 +623,7 @@ static bool try_admit_local_node(void)
 
 	if (!admission_is_pending() || find_node_with_pending_conn_reset())
 		return true;
-	err = group_members_walk(cluster, find_missing_daemon_cb, &missing);
+	err = group_members_walk(cluster, note_node_without_daemon, &missing);
 	if (is_transient_error(err) || (!err && missing))
 		return false;
 	if (err)
@@ -690,7 +690,7 @@ static void publish_stall_cause(void)
 	char text[24] = "";
 
 	if (admission_is_pending() && now_ms() - finished_ms >= BRIEF_STALL_MS) {
-		group_members_walk(cluster, find_missing_daemon_cb, &exited);
+		group_members_walk(cluster, note_node_without_daemon, &exited);
 		recovering = find_node_with_pending_conn_reset();
 	}
 	if (nodeid)
@@ -723,7 +723,7 @@ static bool any_link_is_broken(void)
 }
 
 /* Probe all links and record the results in @own. Returns false if a recovery has begun. */
-static bool check_links(struct health_report *own)
+static bool probe_and_update_links(struct health_report *own)
 {
 	bool was_broken = false, loss_delays_dlm = false;
 	struct reference_nodes ref_nodes;
@@ -764,7 +764,7 @@ static bool check_links(struct health_report *own)
 	return true;
 }
 
-static void check_filesystems(struct health_report *own)
+static void sample_local_stall(struct health_report *own)
 {
 	static enum stall previous;
 	static uint64_t since_ms;
@@ -818,9 +818,9 @@ static void run_health_check(void)
 	for (size_t i = 0; i < nr_links; i++)
 		if (links[i].is_needed && (stalled & BIT(i)))
 			failover_mark_peer_stalled(links[i].nodeid);
-	if ((stalled || any_link_is_broken()) && !check_links(&own))
+	if ((stalled || any_link_is_broken()) && !probe_and_update_links(&own))
 		return;
-	check_filesystems(&own);
+	sample_local_stall(&own);
 	own.claims = get_claimed_reset_tokens();
 	local_report = own;
 	publish_stall_cause();

@@ -146,7 +146,7 @@ static const char *orphans_open_disk_and_replay(const struct orphans *orphans)
 	return error;
 }
 
-bool orphans_collect_journal_ids(struct orphans *orphans)
+bool orphans_request_journal_ids(struct orphans *orphans)
 {
 	orphans->jids_requested = true;
 	return !orphans->nr_unreported;

@@ -105,7 +105,7 @@ struct orphans {
 bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
-bool orphans_collect_journal_ids(struct orphans *orphans);
+bool orphans_request_journal_ids(struct orphans *orphans);
 /*
  * Return true if this node has not yet tried to replay the orphaned journals in this recovery, and
  * either this node or another member needs that replay.

@@ -96,7 +96,7 @@ static void ls_reset_peers_on_last_unmount(const struct lockspace *ls)
 		comms_reset_disconnected_nodes(node_is_in_any_dlm_member_list);
 }
 
-static void ls_join_locked(const char *name);
+static void ls_start_join_locked(const char *name);
 
 static void *ls_thread(void *arg)
 {
@@ -119,7 +119,7 @@ static void *ls_thread(void *arg)
 	heartbeat_remove_disk(ls->name);
 	/*
 	 * Once event_done is written, a new mount may reuse the name. Hold the lock until @ls is
-	 * unlinked. Otherwise, lockspace_join() would find @ls and ignore that mount.
+	 * unlinked. Otherwise, lockspace_start_join() would find @ls and ignore that mount.
 	 */
 	pthread_mutex_lock(&lockspaces_lock);
 	vanished = !err && !ls->leave_requested;
@@ -130,11 +130,11 @@ static void *ls_thread(void *arg)
 		;
 	*pos = ls->next;
 	/*
-	 * If a new mount has reused the name, join its group now. lockspace_join() ignored that
-	 * mount's uevent, because @ls was still in the list.
+	 * If a new mount has reused the name, join its group now. lockspace_start_join() ignored
+	 * that mount's uevent, because @ls was still in the list.
 	 */
 	if (vanished && dlm_ls_is_new(ls->name))
-		ls_join_locked(ls->name);
+		ls_start_join_locked(ls->name);
 	pthread_mutex_unlock(&lockspaces_lock);
 	close(ls->wake_fd);
 	free(ls);
@@ -205,16 +205,16 @@ static bool ls_create_locked(const char *name)
 	return false;
 }
 
-static void ls_join_locked(const char *name)
+static void ls_start_join_locked(const char *name)
 {
 	if (!ls_find_locked(name) && !ls_create_locked(name))
 		dlm_ls_write_event_done(name, -ENOMEM);
 }
 
-void lockspace_join(const char *name)
+void lockspace_start_join(const char *name)
 {
 	pthread_mutex_lock(&lockspaces_lock);
-	ls_join_locked(name);
+	ls_start_join_locked(name);
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
@@ -246,7 +246,7 @@ static _Noreturn void ls_exit_after_withdrawal_locked(const struct lockspace *ls
 	fatal_error(name, "GFS2 has withdrawn after an error (see the kernel log)");
 }
 
-void lockspace_check_withdrawal(const char *name)
+void lockspace_handle_withdrawal(const char *name)
 {
 	enum gfs2_withdrawal withdrawal = gfs2_get_withdrawal(cluster, name);
 	const struct lockspace *ls;
@@ -264,12 +264,12 @@ void lockspace_check_withdrawal(const char *name)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-void lockspace_leave(const char *name)
+void lockspace_request_leave(const char *name)
 {
 	struct lockspace *ls;
 
 	/* Check for a GFS2 withdrawal first, in case its uevent was lost. */
-	lockspace_check_withdrawal(name);
+	lockspace_handle_withdrawal(name);
 	pthread_mutex_lock(&lockspaces_lock);
 	ls = ls_find_locked(name);
 	if (ls) {
@@ -324,9 +324,9 @@ void lockspaces_show(FILE *out)
 	for (ls = lockspaces; ls; ls = ls->next)
 		journal_map_show(&ls->journal_map, ls->name, out);
 	for (ls = lockspaces; ls; ls = ls->next)
-		plock_sync_show(&ls->plocks, out);
+		plock_sync_show_waiters(&ls->plocks, out);
 	for (ls = lockspaces; ls; ls = ls->next)
-		plock_sync_show_failed_nodes(&ls->plocks, out);
+		plock_sync_show_failed_locks(&ls->plocks, out);
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
@@ -379,13 +379,13 @@ static void join_lockspace_if_new(const char *name, void *arg)
 {
 	(void)arg;
 	if (dlm_ls_is_new(name))
-		lockspace_join(name);
+		lockspace_start_join(name);
 }
 
-static void check_withdrawal_cb(const char *name, void *arg)
+static void handle_lockspace_withdrawal(const char *name, void *arg)
 {
 	(void)arg;
-	lockspace_check_withdrawal(name);
+	lockspace_handle_withdrawal(name);
 }
 
 int lockspaces_poll_withdrawals(void)
@@ -395,7 +395,7 @@ int lockspaces_poll_withdrawals(void)
 
 	if (now >= poll_at_ms) {
 		poll_at_ms = now + WITHDRAWAL_POLL_MS;
-		dlm_walk_lockspaces(check_withdrawal_cb, NULL);
+		dlm_walk_lockspaces(handle_lockspace_withdrawal, NULL);
 	}
 	return poll_at_ms - now;
 }
@@ -514,7 +514,7 @@ static void finish_unmount(const char *name, void *arg)
 		poll(NULL, 0, RETRY_MS);
 }
 
-void lockspaces_exit_if_in_use(void)
+void lockspaces_finish_unmounts_or_exit(void)
 {
 	dlm_walk_lockspaces(exit_if_lockspace_in_use, NULL);
 	dlm_walk_lockspaces(finish_unmount, NULL);

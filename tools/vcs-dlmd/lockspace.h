@@ -16,19 +16,19 @@ void lockspaces_init(const char *cluster);
  * Exit with a fatal error if any lockspace is in use. Otherwise, complete any unmount that the
  * previous daemon left unfinished. Call at startup, except after a handover.
  */
-void lockspaces_exit_if_in_use(void);
+void lockspaces_finish_unmounts_or_exit(void);
 /* Start a thread for each lockspace that the previous daemon handed over. */
 void lockspaces_start_threads(void);
 /* Scan sysfs for new lockspaces, in case their uevents were lost. */
 void lockspaces_rescan(void);
 /* Start joining the group of a new lockspace. Does nothing if the lockspace is already known. */
-void lockspace_join(const char *name);
+void lockspace_start_join(const char *name);
 /* Start leaving the lockspace's group, as requested by the kernel. */
-void lockspace_leave(const char *name);
+void lockspace_request_leave(const char *name);
 /* Reboot this node if GFS2 has withdrawn, unless it withdrew before the mount wrote anything. */
-void lockspace_check_withdrawal(const char *name);
+void lockspace_handle_withdrawal(const char *name);
 /*
- * Call lockspace_check_withdrawal() for all lockspaces, at most once a second. Returns the time in
+ * Call lockspace_handle_withdrawal() for all lockspaces, at most once a second. Returns the time in
  * milliseconds until the next check, which is at most a second.
  *
  * Polling is needed because, before Linux 6.19, GFS2 sends its uevent only at the end of a

@@ -146,7 +146,8 @@ extern const struct vcs_listener_ops ls_ops;
 
 /* Stop the DLM, and abandon the current recovery. */
 void ls_stop(struct lockspace *ls);
-void ls_report_join_failure(const struct lockspace *ls, bool level_differs, const char *reason);
+void ls_log_join_failure_or_exit(const struct lockspace *ls, bool level_differs,
+				 const char *reason);
 /* Advance the recovery as far as possible. Returns false if a send must be retried later. */
 bool ls_advance_recovery(struct lockspace *ls);
 

@@ -153,8 +153,7 @@ int ls_join_group(struct lockspace *ls)
 		ret = ls_wait_for_admission(ls);
 		if (ret)
 			return ret;
-		while (is_transient_error(ret = nodelist_verify_bootstrap_record(ls->cluster,
-										 ls->name)))
+		while (is_transient_error(ret = nodelist_verify_and_save(ls->cluster, ls->name)))
 			ls_wait(ls, RETRY_MS);
 		if (ret)
 			return ret;
@@ -184,7 +183,7 @@ int ls_join_group(struct lockspace *ls)
 							      &options, &ls_ops, ls, &e)))
 		ls_wait(ls, RETRY_MS);
 	if (ret) {
-		ls_report_join_failure(ls, ret == -EINVAL && !strcmp(e.attr, "LEVEL"), e.text);
+		ls_log_join_failure_or_exit(ls, ret == -EINVAL && !strcmp(e.attr, "LEVEL"), e.text);
 		return ret;
 	}
 	ls_set_listener(ls, listener);

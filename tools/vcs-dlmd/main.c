@@ -75,7 +75,7 @@ static void sync_node_addresses(void)
 	ready = true;
 }
 
-static void on_cluster_event(const struct vcs_message *message, void *arg)
+static void note_membership_event(const struct vcs_message *message, void *arg)
 {
 	uint32_t event = vcs_message_u32(message, VCS_A_EVENT);
 
@@ -88,16 +88,16 @@ static void process_cluster_events(void)
 {
 	bool changed = false;
 
-	if (vcs_client_dispatch(client, on_cluster_event, &changed) || changed)
+	if (vcs_client_dispatch(client, note_membership_event, &changed) || changed)
 		sync_node_addresses();
 }
 
 static void process_uevents(int fd)
 {
 	static const struct uevent_ops ops = {
-		.join = lockspace_join,
-		.leave = lockspace_leave,
-		.withdraw = lockspace_check_withdrawal,
+		.join = lockspace_start_join,
+		.leave = lockspace_request_leave,
+		.withdraw = lockspace_handle_withdrawal,
 		.replay_done = lockspace_record_replay_result,
 	};
 	bool lost = false;
@@ -298,7 +298,7 @@ static bool setup_dlm(void)
 			 "the module vcs_dlm already manages the DLM: unmount GFS2, and run \"rmmod vcs_dlm\"");
 		return false;
 	}
-	lockspaces_exit_if_in_use();
+	lockspaces_finish_unmounts_or_exit();
 	if (!replay_monitor_is_usable() || !dlm_init_cluster(cluster))
 		return false;
 	kernel.uevents = uevent_open();

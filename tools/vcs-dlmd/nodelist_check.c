@@ -84,7 +84,7 @@ static int query_nodelist(const char *cluster, struct kernel_nodelist *nodelist)
  * The check is skipped if the provider has no nodelist in the kernel. Such a provider, for example
  * vcs-corosyncd, stores the nodelist itself.
  */
-int nodelist_verify_bootstrap_record(const char *cluster, const char *ls_name)
+int nodelist_verify_and_save(const char *cluster, const char *ls_name)
 {
 	struct kernel_nodelist nodelist = { 0 };
 	int err = query_nodelist(cluster, &nodelist);

@@ -138,7 +138,7 @@ static struct plock_op *op_queue_find(const struct op_queue *queue, int id)
 }
 
 /* Move @op, which was already sent, to the tail of the queue so that it is sent again. */
-static void op_queue_resend(struct op_queue *queue, struct plock_op *op)
+static void op_queue_requeue(struct op_queue *queue, struct plock_op *op)
 {
 	TAILQ_REMOVE(&queue->all, op, entry);
 	op_queue_append(queue, op);
@@ -322,10 +322,10 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
  * resend the request instead. Otherwise the other nodes could process the close after the grant,
  * and release a lock that the local kernel still holds.
  */
-static void complete_granted_op_or_resend_locked(struct plock_sync *ps, struct plock_op *request)
+static void complete_or_requeue_grant_locked(struct plock_sync *ps, struct plock_op *request)
 {
 	if (request->info.wait && op_queue_find_close(&ps->ops, &request->info))
-		op_queue_resend(&ps->ops, request);
+		op_queue_requeue(&ps->ops, request);
 	else
 		complete_op_locked(ps, request, 0, NULL);
 }
@@ -343,7 +343,7 @@ static void on_plock_result_locked(const struct dlm_plock_info *info, int rv,
 	if (request && request->refused)
 		complete_op_locked(ps, request, -ENOLCK, NULL);
 	else if (request && !rv && info->optype == DLM_PLOCK_OP_LOCK)
-		complete_granted_op_or_resend_locked(ps, request);
+		complete_or_requeue_grant_locked(ps, request);
 	else if (request)
 		complete_op_locked(ps, request, rv, other);
 }
@@ -392,7 +392,7 @@ static void apply_local_unlock_locked(struct plock_sync *ps, struct dlm_plock_in
 		kill_process_over_limit_locked(ps, info);
 }
 
-static void refuse_if_over_limit_locked(struct plock_sync *ps, struct plock_op *request)
+static void mark_refused_if_over_limit_locked(struct plock_sync *ps, struct plock_op *request)
 {
 	const struct account *user = lock_accounts_find_owner(&ps->accounts, &request->info)->user;
 
@@ -414,7 +414,7 @@ static void submit_op_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 		apply_local_unlock_locked(ps, info);
 	request = add_plock_request_locked(ps, info);
 	if (info->optype == DLM_PLOCK_OP_LOCK)
-		refuse_if_over_limit_locked(ps, request);
+		mark_refused_if_over_limit_locked(ps, request);
 }
 
 /*
@@ -818,7 +818,7 @@ static void show_waiter(const struct dlm_plock_info *request,
 		held ? held->pid : 0, ctx->ps->ls_name);
 }
 
-void plock_sync_show(struct plock_sync *ps, FILE *out)
+void plock_sync_show_waiters(struct plock_sync *ps, FILE *out)
 {
 	struct show_ctx ctx = { .ps = ps, .out = out };
 
@@ -836,7 +836,7 @@ static void show_failed_node_lock(const struct dlm_plock_info *lock, void *arg)
 			lock->number, lock->start, lock->end);
 }
 
-void plock_sync_show_failed_nodes(struct plock_sync *ps, FILE *out)
+void plock_sync_show_failed_locks(struct plock_sync *ps, FILE *out)
 {
 	struct show_ctx ctx = { .ps = ps, .out = out };
 

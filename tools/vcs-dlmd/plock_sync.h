@@ -131,8 +131,8 @@ bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id));
  * Write one line for each waiter: inode number, first byte, last byte, the waiter's node ID, PID
  * and start time (CLOCK_MONOTONIC; 0 if remote), a holder's node ID and PID, and the lockspace.
  */
-void plock_sync_show(struct plock_sync *ps, FILE *out);
+void plock_sync_show_waiters(struct plock_sync *ps, FILE *out);
 /* Write DLMD_FAILED_LOCK and DLMD_FAILED_END lines for the failed nodes of the latest recovery. */
-void plock_sync_show_failed_nodes(struct plock_sync *ps, FILE *out);
+void plock_sync_show_failed_locks(struct plock_sync *ps, FILE *out);
 
 #endif

@@ -212,7 +212,7 @@ static bool ls_replay_orphan_journals(struct lockspace *ls)
 
 	if (!is_due && ls->unblock != UNBLOCK_UNDECIDED && !ls->may_mount_first)
 		return true;
-	if (!orphans_collect_journal_ids(&ls->orphans))
+	if (!orphans_request_journal_ids(&ls->orphans))
 		return false;
 	if (ls->may_mount_first) {
 		ls->may_mount_first = false;
@@ -411,7 +411,7 @@ static void ls_on_group_message(struct vcs_listener *listener, uint32_t nodeid, 
  * group name at a different listener level, so the core never lets vcs_dlm and vcs-dlmd share a
  * lockspace.
  */
-void ls_report_join_failure(const struct lockspace *ls, bool level_differs, const char *reason)
+void ls_log_join_failure_or_exit(const struct lockspace *ls, bool level_differs, const char *reason)
 {
 	if (level_differs)
 		reason = "other nodes use this lockspace with the in-kernel DLM consumer (vcs_dlm)";
@@ -428,7 +428,8 @@ static void ls_on_group_ended(struct vcs_listener *listener, int error, void *ar
 		/* Nothing to do but log: the core reboots this node to stop GFS2 from writing. */
 		log_text(LOG_ERR, "%s: this node has been evicted", ls->name);
 	} else {
-		ls_report_join_failure(ls, error == -EINVAL, vcs_listener_error(listener)->text);
+		ls_log_join_failure_or_exit(ls, error == -EINVAL,
+					    vcs_listener_error(listener)->text);
 		ls->rejection = error;
 	}
 }

@@ -227,7 +227,7 @@ int tcp_conn_reset(const struct tcp_conn *conn)
 	return sock_diag_request(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL, NULL);
 }
 
-static int reset_conn_to_peer_cb(struct nl_msg *message, void *peer)
+static int abort_dlm_connect_to_peer(struct nl_msg *message, void *peer)
 {
 	const struct inet_diag_msg *info = nlmsg_data(nlmsg_hdr(message));
 	struct tcp_conn conn = { .id = info->id };
@@ -247,7 +247,7 @@ void tcp_abort_connects(const struct sockaddr_storage *peer)
 	};
 
 	sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, NULL, 0,
-			  reset_conn_to_peer_cb, (void *)peer);
+			  abort_dlm_connect_to_peer, (void *)peer);
 }
 
 struct peer_search {
@@ -255,7 +255,7 @@ struct peer_search {
 	bool found;
 };
 
-static int find_dlm_conn_to_peer_cb(struct nl_msg *message, void *arg)
+static int note_dlm_conn_to_peer(struct nl_msg *message, void *arg)
 {
 	const struct inet_diag_msg *info = nlmsg_data(nlmsg_hdr(message));
 	struct peer_search *search = arg;
@@ -279,7 +279,7 @@ bool tcp_may_be_connected(const struct sockaddr_storage *peer)
 	struct peer_search search = { .peer = peer };
 
 	return sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, NULL, 0,
-				 find_dlm_conn_to_peer_cb, &search) < 0 || search.found;
+				 note_dlm_conn_to_peer, &search) < 0 || search.found;
 }
 
 /*

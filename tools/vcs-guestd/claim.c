@@ -33,7 +33,7 @@ bool direct_io_group_rejoin(const char *cluster)
 	int err = direct_io_query(cluster, &state);
 
 	if (!err && state.claimant)
-		err = marker_group_join(&claim, cluster);
+		err = marker_group_start_join(&claim, cluster);
 	/* -EAGAIN is not an error: the previous daemon had already left the group. */
 	if (!err || err == -EAGAIN)
 		return true;
@@ -92,7 +92,7 @@ static void direct_io_group_join(struct node *node, const char *cluster, bool ke
 		direct_io_group_leave();
 		return;
 	}
-	err = marker_group_join(&claim, cluster);
+	err = marker_group_start_join(&claim, cluster);
 	if (err && err != -EAGAIN)
 		set_error(node->direct_io_error, "cannot join the group " DIRECT_IO_GROUP ": %s",
 			  strerror(-err));

@@ -339,7 +339,7 @@ void heartbeat_update(const char *cluster)
 }
 
 /* Replaces nodelist_check.c, because the model's provider has no nodelist. */
-int nodelist_verify_bootstrap_record(const char *cluster, const char *ls_name)
+int nodelist_verify_and_save(const char *cluster, const char *ls_name)
 {
 	return 0;
 }

@@ -30,7 +30,7 @@ static unsigned int run_tcp_rounds(struct failover_choice *choice, unsigned int 
 	unsigned int tests = 0;
 
 	while (rounds--) {
-		if (failover_tcp_test_is_due(choice, BOTH)) {
+		if (failover_count_down_to_tcp_test(choice, BOTH)) {
 			failover_record_tcp_test(choice, BOTH, tcp & 1U << choice->link);
 			tests++;
 		}
@@ -144,7 +144,7 @@ static void test_tcp_is_not_tested_without_another_link(void **state)
 {
 	struct failover_choice choice = { .is_stalled = true };
 
-	assert_false(failover_tcp_test_is_due(&choice, LINK0));
+	assert_false(failover_count_down_to_tcp_test(&choice, LINK0));
 }
 
 int main(void)

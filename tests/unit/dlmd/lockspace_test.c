@@ -181,7 +181,7 @@ bool __wrap_device_uses_only_cluster_disks(const char *name, dev_t device, char 
 	return disks_listed;
 }
 
-int __wrap_nodelist_verify_bootstrap_record(const char *name, const char *ls)
+int __wrap_nodelist_verify_and_save(const char *name, const char *ls)
 {
 	return 0;
 }
@@ -844,7 +844,7 @@ static void test_withdrawal_stops_the_dlm_and_is_fatal(void **state)
 {
 	nr_dlm_stops = 0;
 	withdrawal = GFS2_WITHDRAWN_IN_USE;
-	expect_assert_failure(lockspace_leave("data"));
+	expect_assert_failure(lockspace_request_leave("data"));
 	pthread_mutex_unlock(&lockspaces_lock);
 	withdrawal = GFS2_NOT_WITHDRAWN;
 	assert_int_equal(nr_dlm_stops, 1);
@@ -887,7 +887,7 @@ static void test_withdrawal_closes_the_listener_without_an_ack(void **state)
 	int fd = dup(STDOUT_FILENO);
 
 	add_started_lockspace(GFS2_WITHDRAWN_IN_USE)->listener = (struct vcs_listener *)&fd;
-	expect_assert_failure(lockspace_check_withdrawal("data"));
+	expect_assert_failure(lockspace_handle_withdrawal("data"));
 	assert_int_equal(nr_acks, 0);
 	assert_int_equal(close(fd), -1);
 }
@@ -896,7 +896,7 @@ static void test_withdrawal_closes_the_listener_without_an_ack(void **state)
 static void test_withdrawal_is_handled_without_a_listener(void **state)
 {
 	add_started_lockspace(GFS2_WITHDRAWN_IN_USE);
-	expect_assert_failure(lockspace_check_withdrawal("data"));
+	expect_assert_failure(lockspace_handle_withdrawal("data"));
 	assert_false(used_null_listener);
 }
 
@@ -917,12 +917,12 @@ static void test_abandoned_lockspace_is_fatal_and_is_not_stopped(void **state)
 {
 	struct lockspace *ls = add_started_lockspace(GFS2_NOT_WITHDRAWN);
 
-	lockspace_check_withdrawal("data");
+	lockspace_handle_withdrawal("data");
 	has_gfs2 = false;
 	ls->plocks.device = 0;
-	lockspace_check_withdrawal("data");
+	lockspace_handle_withdrawal("data");
 	ls->plocks.device = 1;
-	expect_assert_failure(lockspace_check_withdrawal("data"));
+	expect_assert_failure(lockspace_handle_withdrawal("data"));
 	assert_int_equal(nr_dlm_stops, 0);
 }
 

@@ -84,7 +84,7 @@ static int check_nodelist_with_error(int cmd, int err)
 	failing_cmd = cmd;
 	failure = err;
 	*logged = '\0';
-	return nodelist_verify_bootstrap_record("alpha", "data");
+	return nodelist_verify_and_save("alpha", "data");
 }
 
 static void failed_nodelist_query_refuses_the_mount(void **state)

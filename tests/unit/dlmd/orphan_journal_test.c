@@ -100,19 +100,19 @@ static int setup(void **state)
 
 static void test_replay_waits_for_journal_ids_of_all_members(void **state)
 {
-	assert_false(orphans_collect_journal_ids(&orphans));
+	assert_false(orphans_request_journal_ids(&orphans));
 	deliver_jid_report(0);
-	assert_false(orphans_collect_journal_ids(&orphans));
+	assert_false(orphans_request_journal_ids(&orphans));
 	assert_false(orphans.ready);
 	is_ready = true;
 	deliver_jid_report(3);
-	assert_true(orphans_collect_journal_ids(&orphans));
+	assert_true(orphans_request_journal_ids(&orphans));
 	assert_true(orphans.ready);
 	orphans_replay(&orphans);
 	assert_int_equal(used, 1 << 0 | 1 << 3);
 	/* The next recovery discards the reports, because their senders may have failed since. */
 	setup(state);
-	assert_false(orphans.used || orphans.ready || orphans_collect_journal_ids(&orphans));
+	assert_false(orphans.used || orphans.ready || orphans_request_journal_ids(&orphans));
 }
 
 static void test_gfs2_can_replay_if_any_member_reports_ready(void **state)

@@ -1031,7 +1031,7 @@ static const char *format_locks_of_failed_nodes(void)
 	static char text[256];
 	FILE *out = fmemopen(memset(text, 0, sizeof(text)), sizeof(text), "w");
 
-	plock_sync_show_failed_nodes(&nodes[0].sync, out);
+	plock_sync_show_failed_locks(&nodes[0].sync, out);
 	fclose(out);
 	return text;
 }

@@ -23,7 +23,7 @@ int __wrap_direct_io_query(const char *cluster, struct direct_io_state *state)
 	return query_error;
 }
 
-int marker_group_join(struct marker_group *marker, const char *cluster)
+int marker_group_start_join(struct marker_group *marker, const char *cluster)
 {
 	claim = marker;
 	marker->handle = (struct vcs_listener *)marker;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests marker_group_join() when the group rejects the local node. */
+/* Tests marker_group_start_join() when the group rejects the local node. */
 #include <errno.h>
 #include "lib/marker_group.h"
 #include "fake_kernel.h"
@@ -17,16 +17,16 @@ static void rejected_join_returns_error_and_is_retried_later(void **state)
 
 	fake_reset();
 	fake_set_responder(reply_that_group_is_full);
-	assert_int_equal(marker_group_join(&marker, "alpha"), -ENOSPC);
+	assert_int_equal(marker_group_start_join(&marker, "alpha"), -ENOSPC);
 	assert_false(marker.is_member);
 	assert_int_equal(marker_group_fd(&marker), -1);
 
 	nr_sent = fake_nr_sent();
-	assert_int_equal(marker_group_join(&marker, "alpha"), -ENOSPC);
+	assert_int_equal(marker_group_start_join(&marker, "alpha"), -ENOSPC);
 	assert_int_equal(fake_nr_sent(), nr_sent);
 
 	marker.retry_at_ms = 1;
-	assert_int_equal(marker_group_join(&marker, "alpha"), -ENOSPC);
+	assert_int_equal(marker_group_start_join(&marker, "alpha"), -ENOSPC);
 	assert_true(fake_nr_sent() > nr_sent);
 }
 

@@ -111,14 +111,14 @@ static bool link_replies_to_ping(const json_t *link, int size)
  */
 static bool link_blocks_dlm_port(const struct check *check, const json_t *link, int number)
 {
-	struct sockaddr_storage from = link_addr_to_socket(&check->self->links[number]);
+	struct sockaddr_storage from = link_addr_to_sockaddr(&check->self->links[number]);
 	struct reach_node node;
 	struct link_addr addr;
 
 	if (access("/sys/kernel/dlm", F_OK) ||
 	    !link_addr_parse(&addr, vcs_json_str(link, "address")))
 		return false;
-	node.addr = link_addr_to_socket(&addr);
+	node.addr = link_addr_to_sockaddr(&addr);
 	return !tcp_probe_reachability(&from, &node, 1, DLM_PORT_PROBE_MS) &&
 	       node.reach == REACH_NONE && !node.refused;
 }

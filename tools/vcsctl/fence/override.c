@@ -435,7 +435,7 @@ static int check_no_packets_from_nodes(const struct override *override,
 	for (i = 0; i < nr; i++) {
 		if (!ret && fds[i].revents) {
 			snprintf(activity, sizeof(activity), "is sending packets to this host (%s)",
-				 packet_describe_sender(fds[i].fd, sender));
+				 packet_read_and_describe_sender(fds[i].fd, sender));
 			ret = fail_node_active_on_network(override, &targets[i], activity);
 		}
 		if (fds[i].fd >= 0)
