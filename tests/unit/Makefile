@@ -84,12 +84,12 @@ $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodel
 	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \
 	agent_run declared_off_add declared_off_is_recorded declared_off_remove_record
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
-	override_verify_nodes_off override_verify_single_node_join next_kernel_without_modules
+	override_verify_and_fence override_verify_single_node_join next_kernel_without_modules
 $(unit)/vcsctl/patched_dlm_test: mocked += geteuid glob uname
 $(unit)/vcsctl/quorum_test: mocked += nodelist_change_begin resolve_node_or_exit \
 	nodelist_change_apply nodelist_change_end \
-	get_node_label node_name override_verify_nodes_off vcsctl_is_quorate vcsctl_dump \
-	vcsctl_pending_fences vcsctl_get_member vcsctl_begin_request vcsctl_put_string \
+	get_node_label node_name override_verify_and_fence vcsctl_is_quorate vcsctl_dump \
+	vcsctl_incomplete_fences vcsctl_get_member vcsctl_begin_request vcsctl_put_string \
 	vcsctl_put_incarnation vcs_client_put_u32 vcs_client_call
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
 	nodelist_get

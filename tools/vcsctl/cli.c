@@ -126,7 +126,7 @@ void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	exit(VCSCTL_USAGE);
 }
 
-void vcsctl_check_max_args(const struct vcsctl *ctl, int argc, char **argv, int max)
+void vcsctl_reject_extra_args(const struct vcsctl *ctl, int argc, char **argv, int max)
 {
 	if (argc - optind > max)
 		vcsctl_usage(ctl, "unexpected argument \"%s\"", argv[optind + max]);

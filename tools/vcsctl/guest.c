@@ -208,7 +208,7 @@ static int guest_list_main(struct vcsctl *ctl, int argc, char **argv)
 	int ret;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 0);
+	vcsctl_reject_extra_args(ctl, argc, argv, 0);
 	ret = guest_request(ctl, "list", "", 0, &guest_list);
 	if (!ret) {
 		guest_list_add_missing_hosts(ctl, guest_list);
@@ -432,7 +432,7 @@ static const char *local_host_unavailable_reason(const json_t *guest_list)
 }
 
 /* Prompt before shutting down guests that cannot migrate. The caller has printed their names. */
-static int confirm_guest_shutdown(const char *refusal)
+static int prompt_for_guest_shutdown(const char *refusal)
 {
 	const char *input;
 	char line[16];
@@ -490,7 +490,7 @@ static int drain_begin(struct vcsctl *ctl, json_t **guest_list)
 	json_object_foreach(immobile, name, reason)
 		fprintf(stderr, "%s: %s\n", name, json_string_value(reason));
 	if (!ret && json_object_size(immobile))
-		ret = confirm_guest_shutdown("drain cancelled");
+		ret = prompt_for_guest_shutdown("drain cancelled");
 	ret = ret ?: guest_request(ctl, "drain", "", 0, guest_list);
 	json_object_foreach(immobile, name, reason)
 		ret = ret ?: guest_request(ctl, "allow-shutdown", name, 0, NULL);
@@ -514,7 +514,7 @@ static int prompt_to_shut_down_stuck_guests(struct vcsctl *ctl, const json_t *gu
 		message = vcs_json_str(guest_find(guest_list, name), "message");
 		fprintf(stderr, "%s: %s\n", name,
 			*message ? message : "no other host is available to run this guest");
-		ret = confirm_guest_shutdown(DRAIN_INCOMPLETE) ?:
+		ret = prompt_for_guest_shutdown(DRAIN_INCOMPLETE) ?:
 		      guest_request(ctl, "allow-shutdown", name, 0, NULL);
 		if (ret)
 			return ret;
@@ -560,7 +560,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
  * Fail if the cluster would lose quorum when this node leaves. Losing quorum would block the I/O of
  * the guests on the other hosts.
  */
-static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
+static int refuse_if_leave_loses_quorum(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -582,7 +582,7 @@ static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
  * Warn if the VCS modules are not installed for the kernel that boots next. On a terminal, also ask
  * whether to continue, unless @forced is set.
  */
-static int check_next_kernel_has_modules(bool forced)
+static int prompt_if_next_kernel_lacks_modules(bool forced)
 {
 	const char *release = next_kernel_without_modules(), *input;
 	char line[16];
@@ -614,7 +614,7 @@ static int take_drain_lock_and_check_quorum(struct vcsctl *ctl, const char *clus
 	if (ret)
 		return ret;
 	sleep(DRAIN_SETTLE_S);
-	return check_quorum_after_leave(ctl, cluster);
+	return refuse_if_leave_loses_quorum(ctl, cluster);
 }
 
 /*
@@ -644,7 +644,7 @@ static int drain_guests_and_unmount(struct vcsctl *ctl, const char *cluster, boo
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "all managed guests have been moved, but a GFS2 filesystem is still in use; see \"virsh list\" and \"fuser -vm\"");
 	/* Check quorum again, because another node may have failed during the migrations. */
-	return forced ? VCSCTL_OK : check_quorum_after_leave(ctl, cluster);
+	return forced ? VCSCTL_OK : refuse_if_leave_loses_quorum(ctl, cluster);
 }
 
 static int drain_main(struct vcsctl *ctl, int argc, char **argv)
@@ -661,7 +661,7 @@ static int drain_main(struct vcsctl *ctl, int argc, char **argv)
 	while (vcsctl_getopt(ctl, argc, argv, "f", options) != -1)
 		forced = true;
 	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
-	ret = check_next_kernel_has_modules(forced);
+	ret = prompt_if_next_kernel_lacks_modules(forced);
 	if (!ret && !forced)
 		ret = take_drain_lock_and_check_quorum(ctl, cluster, &lock);
 	ret = ret ?: drain_guests_and_unmount(ctl, cluster, forced);

@@ -104,7 +104,7 @@ int vcsctl_fail_error(const struct vcs_error *e)
 	case ENOPROTOOPT:
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "vcs.ko is not available: %s",
-				   module_diagnose_load_failure());
+				   module_retry_load_and_diagnose());
 	default:
 		return vcsctl_fail(VCSCTL_ERROR, "%s", text);
 	}

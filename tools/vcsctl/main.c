@@ -152,7 +152,7 @@ static int help_main(struct vcsctl *ctl, int argc, char **argv)
 	const char *first, *second;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 2);
+	vcsctl_reject_extra_args(ctl, argc, argv, 2);
 	if (optind == argc) {
 		print_commands(stdout);
 		return VCSCTL_OK;

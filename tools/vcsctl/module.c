@@ -134,7 +134,7 @@ const char *module_try_load(const char *name)
 	return reason;
 }
 
-const char *module_diagnose_load_failure(void)
+const char *module_retry_load_and_diagnose(void)
 {
 	struct utsname kernel;
 

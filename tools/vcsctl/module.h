@@ -20,7 +20,7 @@ bool module_differs_from_installed_file(const char *name);
 /* Load module @name. Returns NULL on success, or else the cause of the failure and its remedy. */
 const char *module_try_load(const char *name);
 /* Returns a message that says why vcs.ko is not loaded, and what to do. May run modprobe. */
-const char *module_diagnose_load_failure(void);
+const char *module_retry_load_and_diagnose(void);
 /* Returns an error message and remedy for a vcs.ko that is not installed for kernel @release. */
 const char *module_not_installed_text(const char *release);
 

@@ -68,7 +68,7 @@ const char *vcsctl_cluster_arg_allow_left(struct vcsctl *ctl, int argc, char **a
 	return parse_cluster_arg(ctl, argc, argv, 0, true);
 }
 
-json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+json_t *vcsctl_incomplete_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	json_t *fences = vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster);
 	json_t *pending = json_array();

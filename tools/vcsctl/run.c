@@ -90,7 +90,7 @@ static void subreaper_leave_group(void *arg)
  * In the child process, wait for a byte on @start_fd and then exec the command. On EOF, exit
  * without running the command.
  */
-static _Noreturn void command_exec(const struct run_state *run, int start_fd)
+static _Noreturn void command_exec_when_unpaused(const struct run_state *run, int start_fd)
 {
 	char byte;
 
@@ -101,7 +101,7 @@ static _Noreturn void command_exec(const struct run_state *run, int start_fd)
 	_exit(errno == ENOENT ? NOT_FOUND : NOT_EXECUTABLE);
 }
 
-static int command_spawn(struct run_state *run)
+static int command_spawn_paused(struct run_state *run)
 {
 	const struct subreaper subreaper = {
 		.name = "vcs-subreaper", .ended = subreaper_leave_group, .arg = run->listener,
@@ -121,7 +121,7 @@ static int command_spawn(struct run_state *run)
 	if (!run->reaper) {
 		close(pipe_fds[1]);
 		if (!subreaper_fork(self, &subreaper))
-			command_exec(run, pipe_fds[0]);
+			command_exec_when_unpaused(run, pipe_fds[0]);
 		fprintf(stderr, "vcsctl run: cannot start the command: %s\n", strerror(errno));
 		_exit(NOT_EXECUTABLE);
 	}
@@ -198,7 +198,7 @@ static int run_command_in_group(struct run_state *run)
 	signal(SIGTTIN, SIG_IGN);
 	signal(SIGTTOU, SIG_IGN);
 	signals = daemon_open_signalfd(true);
-	ret = command_spawn(run);
+	ret = command_spawn_paused(run);
 	ended = ret ? -1 : pidfd_open(run->reaper, 0);
 	if (ended < 0) {
 		ret = ret ?: -errno;

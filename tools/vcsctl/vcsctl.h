@@ -55,7 +55,7 @@ void vcsctl_print_help(const struct vcsctl_cmd *cmd, FILE *out);
 int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 		  const char *short_options, const struct option *options);
 /* Exit with a usage error if more than @max arguments follow the options. */
-void vcsctl_check_max_args(const struct vcsctl *ctl, int argc, char **argv, int max);
+void vcsctl_reject_extra_args(const struct vcsctl *ctl, int argc, char **argv, int max);
 /* Print a usage error and exit with VCSCTL_USAGE. */
 void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	__attribute__((noreturn, format(printf, 2, 3)));
@@ -128,7 +128,7 @@ void vcsctl_require_terminal(const struct vcsctl *ctl);
 /* Read a line into @line and return it without surrounding whitespace, or NULL on EOF. */
 const char *vcsctl_prompt(const char *prompt, char *line, int len);
 /* Returns the fences of @nodeid (0 for all nodes) that have not reached the state "fenced". */
-json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
+json_t *vcsctl_incomplete_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Returns the cluster log entry with the result of the latest attempt at @fence, or NULL. */
 const json_t *vcsctl_last_fence_outcome(const json_t *log, const json_t *fence);
 /* Sort the array @objects by "nodeid", keeping the order of equal IDs. @objects may be NULL. */

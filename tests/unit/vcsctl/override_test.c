@@ -139,7 +139,7 @@ static void verify_node_is_off(const char *left, const char *right, const char *
 	distrusted_device = distrusted;
 	agent_runs[0] = '\0';
 	declared_off = 0;
-	assert_int_equal(override_verify_nodes_off(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_OK);
+	assert_int_equal(override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_OK);
 }
 
 static void power_off_is_verified_only_if_all_devices_report_off(void **state)
@@ -169,7 +169,7 @@ static int run_override_with_group(const char *group, int other)
 
 	groups = json_pack("[{s:s, s:i}, {s:s, s:i}]", "listener", group, "nodeid", 3,
 			   "listener", group, "nodeid", other);
-	ret = override_verify_nodes_off(&ctl, "./alpha.conf", &nodeid, 1);
+	ret = override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1);
 	json_decref(groups);
 	groups = NULL;
 	return ret;
@@ -237,7 +237,7 @@ static int verify_two_nodes_off(const char *left, const char *right)
 			.addr.s6_addr = { nodeids[i] }, .links.addr[1].family = AF_INET6,
 		};
 	agent_runs[0] = '\0';
-	return override_verify_nodes_off(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
+	return override_verify_and_fence(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
 }
 
 static void journal_watch_is_short_only_if_all_nodes_are_verified_off(void **state)
@@ -301,7 +301,7 @@ static void override_is_refused_on_a_witness(void **state)
 	assert_non_null(file);
 	fputs("[node 1]\nwitness=1\n", file);
 	fclose(file);
-	assert_int_equal(override_verify_nodes_off(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_ERROR);
+	assert_int_equal(override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_ERROR);
 }
 
 static void override_is_refused_if_any_node_sends_packets(void **state)
@@ -343,7 +343,7 @@ static int override_with_survivor(int survivor, const char *type, const char *gr
 	fclose(file);
 	groups = json_pack("[{s:s, s:i}]", "listener", group, "nodeid", survivor);
 	agent_runs[0] = '\0';
-	ret = override_verify_nodes_off(&ctl, "./alpha.conf", &nodeid, 1);
+	ret = override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1);
 	json_decref(groups);
 	groups = NULL;
 	return ret;

@@ -44,7 +44,7 @@ const char *__wrap_node_name(struct vcsctl *ctl, const char *cluster, uint32_t n
 	return NULL;
 }
 
-int __wrap_override_verify_nodes_off(struct vcsctl *ctl, const char *cluster,
+int __wrap_override_verify_and_fence(struct vcsctl *ctl, const char *cluster,
 				     const uint32_t *nodeids, size_t nr)
 {
 	assert_false(was_applied);
@@ -63,7 +63,7 @@ json_t *__wrap_vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *clu
 			 "nodeid", 3, "incarnation", "c");
 }
 
-json_t *__wrap_vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+json_t *__wrap_vcsctl_incomplete_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	return json_array();
 }

@@ -34,7 +34,7 @@ static void write_text(const char *path, const char *text)
 
 static bool file_contains(const char *path, const char *needle)
 {
-	char *text = edit_read_file(path, NULL);
+	char *text = read_regular_file(path, NULL);
 	bool found = text && strstr(text, needle);
 
 	free(text);

@@ -24,7 +24,7 @@ bool terminal;
 bool node_is_running;
 
 /* Verifying that a node is off needs real hosts; tests/cluster/test_overrides.py tests that. */
-int __wrap_override_verify_nodes_off(struct vcsctl *ctl, const char *cluster,
+int __wrap_override_verify_and_fence(struct vcsctl *ctl, const char *cluster,
 				     const uint32_t *nodeids, size_t nr)
 {
 	(void)ctl;

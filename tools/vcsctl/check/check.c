@@ -15,8 +15,8 @@ static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 			return VCSCTL_ERROR;
 	}
 	check.results = json_array();
-	check_cluster_state(&check);
-	check_unfencing(&check);
+	load_and_check_cluster_state(&check);
+	check_storage_fencing(&check);
 	check_fencing_setup(&check);
 	check_network(&check);
 	check_links(&check);
@@ -40,7 +40,7 @@ static int check_main(struct vcsctl *ctl, int argc, char **argv)
 	int ret;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 1);
+	vcsctl_reject_extra_args(ctl, argc, argv, 1);
 	conf_locate(&conf, argv[optind]);
 	ret = conf_load(&conf) ?: check_run_all(ctl, &conf);
 	conf_free(&conf);

@@ -38,9 +38,9 @@ const char *node_name_or_id(struct check *check, uint32_t nodeid);
 /* Append a node's label to the comma-separated list @names. */
 void append_node_label(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid);
 
-/* check_cluster_state() must run first, because it sets @check->cluster and @check->nodes. */
-void check_cluster_state(struct check *check);
-void check_unfencing(struct check *check);
+/* load_and_check_cluster_state() must run first: it sets @check->cluster and @check->nodes. */
+void load_and_check_cluster_state(struct check *check);
+void check_storage_fencing(struct check *check);
 void check_fencing_setup(struct check *check);
 void check_network(struct check *check);
 void check_links(struct check *check);

@@ -37,7 +37,7 @@ static void check_fencing_covers_filesystem(struct check *check, const char *pat
 			     reason);
 }
 
-void check_unfencing(struct check *check)
+void check_storage_fencing(struct check *check)
 {
 	char pattern[64 + VCS_NAME_MAX];
 	glob_t ids;

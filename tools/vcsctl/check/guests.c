@@ -37,7 +37,7 @@ static void check_guests_and_hosts(struct check *check, const json_t *guest_list
 
 		if (!*vcs_json_str(entry, "unavailable_reason"))
 			nr_available++;
-		else if (!conf_is_witness(check->conf, nodeid))
+		else if (!conf_node_is_witness(check->conf, nodeid))
 			check_report(check,
 				     vcs_json_true(entry, "storage_failed") ? CHECK_FAIL :
 									      CHECK_WARN,

@@ -142,7 +142,7 @@ static void check_links_from_node(struct check *check, const json_t *node)
 {
 	const char *name = node_label_for_report(check, vcs_json_int(node, "nodeid"));
 	const json_t *links = json_object_get(node, "links"), *link;
-	bool is_witness = conf_is_witness(check->conf, vcs_json_int(node, "nodeid"));
+	bool is_witness = conf_node_is_witness(check->conf, vcs_json_int(node, "nodeid"));
 	unsigned int nr_up = 0, nr_faulty = 0;
 	int mtu = link0_mtu(check);
 	size_t i;

@@ -229,7 +229,7 @@ static json_t *get_status_with_wait_cause(struct check *check)
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);
 
-	stall_find_cause(check->ctl, cluster);
+	stall_refine_wait_cause(check->ctl, cluster);
 	return cluster;
 }
 
@@ -286,7 +286,7 @@ static void check_nodelist(struct check *check)
 	nodelist_free(&nodelist);
 }
 
-void check_cluster_state(struct check *check)
+void load_and_check_cluster_state(struct check *check)
 {
 	json_t *cluster, *fences, *log, *nodes;
 	struct vcs_error e;
@@ -301,7 +301,7 @@ void check_cluster_state(struct check *check)
 		return;
 	}
 	check->cluster = cluster;
-	fences = vcsctl_pending_fences(check->ctl, check->conf->cluster, 0);
+	fences = vcsctl_incomplete_fences(check->ctl, check->conf->cluster, 0);
 	log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, check->conf->cluster);
 	nodes = nodes_collect(check->ctl, cluster, log, fences);
 	if (json_array_size(fences) || is_inquorate_member(cluster))

@@ -35,7 +35,7 @@ static void check_module_version(struct check *check, const char *running)
 
 	/* vcs_client_open() autoloads the kernel module. */
 	if (vcs_client_open(&client, NULL)) {
-		check_report(check, CHECK_FAIL, "module", "%s", module_diagnose_load_failure());
+		check_report(check, CHECK_FAIL, "module", "%s", module_retry_load_and_diagnose());
 		return;
 	}
 	vcs_client_close(client);

@@ -136,7 +136,7 @@ static bool option_has_key(const char *option, const char *key)
 	return !strncmp(option, key, len) && option[len] == '=';
 }
 
-bool conf_is_wwid(const char *name)
+bool is_valid_wwid(const char *name)
 {
 	const char *dot = strrchr(name, '.');
 
@@ -153,7 +153,7 @@ static int parse_disk_entry(struct ini_file *file, struct conf *conf, const char
 	char *disks;
 
 	vcs_disk_list_next(&rest, &disk);
-	if (rest || !conf_is_wwid(disk.name))
+	if (rest || !is_valid_wwid(disk.name))
 		return ini_file_fail(file,
 				     "disk: expected the WWID from /sys/block/sdX/device/wwid, such as naa.6001405f3c1a7, or an nvme-eui.* or nvme-uuid.* name from /dev/disk/by-id");
 	if (vcs_disk_list_find(conf->disks, disk.name, &other))
@@ -294,7 +294,7 @@ static bool provider_uses_key(const struct conf *conf)
 	return !strcmp(conf->provider, "cman") || !lstat(conf->key_path, &st) || errno != ENOENT;
 }
 
-static int conf_validate(struct ini_file *file, struct conf *conf)
+static int conf_set_defaults_and_validate(struct ini_file *file, struct conf *conf)
 {
 	size_t i;
 
@@ -327,7 +327,7 @@ int conf_parse(struct conf *conf, FILE *stream, char *error, size_t len)
 	int ret = ini_file_read(&r.file);
 
 	if (!ret)
-		ret = conf_validate(&r.file, conf);
+		ret = conf_set_defaults_and_validate(&r.file, conf);
 	snprintf(error, len, "%s", r.file.error);
 	return ret;
 }
@@ -407,7 +407,7 @@ bool conf_has_other_clusters(const struct conf *conf)
 	return nr > 1;
 }
 
-bool conf_is_witness(const struct conf *conf, uint32_t nodeid)
+bool conf_node_is_witness(const struct conf *conf, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_load(conf->fence_path, error);

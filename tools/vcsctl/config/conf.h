@@ -61,7 +61,7 @@ void conf_locate(struct conf *conf, const char *name);
 /* Returns true for "fence", which cannot name a cluster because fence.conf is for vcs-fenced. */
 bool conf_name_is_reserved(const char *name);
 /* Returns true if @name has the form of a disk's WWID, and is safe to write to NAME.conf. */
-bool conf_is_wwid(const char *name);
+bool is_valid_wwid(const char *name);
 /* Load and validate the file at @conf->path. Returns an exit code. */
 int conf_load(struct conf *conf);
 /* Like conf_load(), but stores the error message in @error instead of printing it. */
@@ -72,7 +72,7 @@ void conf_free(struct conf *conf);
 /* Returns true if the directory of @conf contains more than one cluster configuration. */
 bool conf_has_other_clusters(const struct conf *conf);
 /* Returns true if the local fence.conf declares the node to be a witness. */
-bool conf_is_witness(const struct conf *conf, uint32_t nodeid);
+bool conf_node_is_witness(const struct conf *conf, uint32_t nodeid);
 /* Returns the cluster's default UDP port, for nodes whose section has no "port" key. */
 uint16_t conf_port(const struct conf *conf);
 /* Returns NULL if @nodeid is not configured. */

@@ -18,7 +18,7 @@
 
 #define FILE_MAX	(1 << 20)
 
-char *edit_read_file(const char *path, size_t *len)
+char *read_regular_file(const char *path, size_t *len)
 {
 	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK), err = EINVAL;
@@ -238,7 +238,7 @@ static json_t *fence_sections_to_json(const struct target *target, const char *t
 
 int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sections)
 {
-	char *text = edit_read_file(conf->fence_path, NULL), *body, error[CONFIG_ERROR_MAX];
+	char *text = read_regular_file(conf->fence_path, NULL), *body, error[CONFIG_ERROR_MAX];
 	struct config *config;
 	int ret = VCSCTL_OK;
 	uint32_t duplicate = 0, unfenceable;
@@ -381,7 +381,7 @@ static int fence_conf_validate_and_write(const struct conf *conf, char *text, bo
 int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sections,
 			  char error[INI_FILE_ERROR_MAX])
 {
-	char *text = edit_read_file(conf->fence_path, NULL);
+	char *text = read_regular_file(conf->fence_path, NULL);
 	struct config *before;
 	bool was_complete;
 	int ret;

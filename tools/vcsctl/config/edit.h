@@ -14,7 +14,7 @@
  * Read a regular file and NUL-terminate it. Returns NULL and sets errno on failure. @len may be
  * NULL.
  */
-char *edit_read_file(const char *path, size_t *len);
+char *read_regular_file(const char *path, size_t *len);
 
 /* Replace the entries of a section with @body, or delete the section if @body is NULL. */
 void edit_set_section(char **text, const char *title, const char *body);

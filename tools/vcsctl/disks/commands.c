@@ -37,8 +37,8 @@ static const char *disk_state_name(enum vcs_disk_state state)
 	return state == VCS_DISK_STATE_ACTIVE ? "active" : vcs_disk_state_suffix(state) + 1;
 }
 
-static int explain_wait_for_member(struct change *change, uint32_t nodeid, const char *wwid,
-				   bool replied)
+static int set_member_wait_reason(struct change *change, uint32_t nodeid, const char *wwid,
+				  bool replied)
 {
 	const char *node = get_node_label(change, nodeid);
 	int state = conf_disk_state(&change->conf, wwid);
@@ -70,7 +70,7 @@ static int explain_wait_for_member(struct change *change, uint32_t nodeid, const
  */
 static int check_no_fence_is_pending(struct change *change)
 {
-	json_t *fences = vcsctl_pending_fences(change->ctl, change->conf.cluster, 0);
+	json_t *fences = vcsctl_incomplete_fences(change->ctl, change->conf.cluster, 0);
 	uint32_t nodeid = vcs_json_int(json_array_get(fences, 0), "nodeid");
 
 	json_decref(fences);
@@ -93,7 +93,7 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 
 	config_digest_compute(&own, &change->conf, true);
 	if (!own.disks_are_applied)
-		return explain_wait_for_member(change, change->nodelist.self, wwid, true);
+		return set_member_wait_reason(change, change->nodelist.self, wwid, true);
 	digest_exchange_init(&exchange, change->ctl->client, &change->conf, change->nodelist.self);
 	for (size_t i = 0; i < exchange.nr; i++)
 		if (exchange.peers[i].nodeid != exchange.local &&
@@ -112,8 +112,8 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
 		if (!peer->replied ||
 		    peer->digest.items[CONFIG_ITEM_OPTIONS] != own.items[CONFIG_ITEM_OPTIONS])
-			return explain_wait_for_member(change, peer->nodeid, wwid,
-						       peer->replied);
+			return set_member_wait_reason(change, peer->nodeid, wwid,
+						      peer->replied);
 	return VCSCTL_OK;
 }
 
@@ -251,7 +251,7 @@ static json_t *paths_to_json(const char *wwid)
 }
 
 /* Before changing the nodelist, fail if the disk is missing or in use on this node. */
-static int check_local_disk(const struct conf *conf, const struct disk_change *disk)
+static int check_disk_present_and_unused(const struct conf *conf, const struct disk_change *disk)
 {
 	int state = conf_disk_state(conf, disk->wwid);
 	json_t *paths;
@@ -275,7 +275,7 @@ static int check_local_disk(const struct conf *conf, const struct disk_change *d
 
 static int disk_change_apply(struct change *change, struct disk_change *disk)
 {
-	int ret = check_local_disk(&change->conf, disk) ?:
+	int ret = check_disk_present_and_unused(&change->conf, disk) ?:
 		  nodelist_change_apply(change, advance_disk_state_in_nodelist, disk);
 	int state;
 
@@ -302,13 +302,13 @@ static int disk_change_main(struct vcsctl *ctl, int argc, char **argv, bool add)
 	const char *name;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 2);
+	vcsctl_reject_extra_args(ctl, argc, argv, 2);
 	if (optind == argc)
 		vcsctl_usage(ctl, "specify a disk by its WWID or its block device");
 	name = argv[argc - 1];
-	if (conf_is_wwid(name))
+	if (is_valid_wwid(name))
 		strcpy(disk.wwid, name);
-	else if (!device_find_wwid(name, disk.wwid) || !conf_is_wwid(disk.wwid))
+	else if (!device_find_wwid(name, disk.wwid) || !is_valid_wwid(disk.wwid))
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "\"%s\" is neither a WWID nor a whole SCSI, NVMe or multipath disk",
 				   name);
@@ -383,7 +383,7 @@ static int disk_list_main(struct vcsctl *ctl, int argc, char **argv)
 	int ret;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 1);
+	vcsctl_reject_extra_args(ctl, argc, argv, 1);
 	conf_locate(&conf, argv[optind]);
 	ret = conf_load(&conf);
 	if (ret) {

@@ -124,7 +124,7 @@ static int prompt_to_confirm_fences(struct vcsctl *ctl, const char *cluster, uin
 
 	print_confirm_warning(ctl, cluster, nodeid, shown);
 	ret = prompt_to_confirm_node_name(ctl, cluster, nodeid, "confirm", "confirmed as fenced");
-	now = vcsctl_pending_fences(ctl, cluster, nodeid);
+	now = vcsctl_incomplete_fences(ctl, cluster, nodeid);
 	if (!ret && !json_array_size(now))
 		ret = vcsctl_fail(VCSCTL_UNKNOWN,
 				  "not confirmed: %s no longer has a pending fence",
@@ -160,7 +160,7 @@ static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t node
 	size_t i;
 
 	if (!all_fences_are_storage_fenced(shown))
-		ret = override_verify_nodes_off(ctl, cluster, &nodeid, 1);
+		ret = override_verify_and_fence(ctl, cluster, &nodeid, 1);
 	json_array_foreach(shown, i, fence)
 		if (!ret)
 			ret = send_fence_confirmation(ctl, cluster, nodeid, fence);
@@ -214,7 +214,7 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 		ret = prompt_to_confirm_node_name(ctl, cluster, nodeid, "confirm",
 						  "marked as powered off");
 	}
-	ret = ret ?: override_verify_nodes_off(ctl, cluster, &nodeid, 1) ?:
+	ret = ret ?: override_verify_and_fence(ctl, cluster, &nodeid, 1) ?:
 	      send_fence_confirmation(ctl, cluster, nodeid, NULL);
 	if (ret)
 		return ret;
@@ -250,7 +250,7 @@ static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 		json_decref(waiting);
 		return ret;
 	}
-	shown = vcsctl_pending_fences(ctl, cluster, nodeid);
+	shown = vcsctl_incomplete_fences(ctl, cluster, nodeid);
 	if (!json_array_size(shown))
 		ret = fail_no_pending_fence(ctl, cluster, nodeid);
 	else if (!yes)

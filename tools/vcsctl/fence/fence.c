@@ -56,7 +56,7 @@ static int fence_list_main(struct vcsctl *ctl, int argc, char **argv)
 		all = true;
 	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
 	fences = all ? vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster) :
-		       vcsctl_pending_fences(ctl, cluster, 0);
+		       vcsctl_incomplete_fences(ctl, cluster, 0);
 	add_node_names_to_json(ctl, cluster, fences, "nodeid", "name");
 	add_node_names_to_json(ctl, cluster, fences, "actor", "actor_name");
 	if (ctl->json)
@@ -106,7 +106,7 @@ static int fail_target_is_local(struct vcsctl *ctl, const char *cluster, uint32_
 
 static int fail_target_not_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	json_t *fences = vcsctl_pending_fences(ctl, cluster, nodeid);
+	json_t *fences = vcsctl_incomplete_fences(ctl, cluster, nodeid);
 	bool pending = json_array_size(fences);
 
 	json_decref(fences);

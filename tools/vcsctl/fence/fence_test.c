@@ -430,7 +430,7 @@ static void remove_provisional_distrust(const struct fence_test *test)
  * add_provisional_distrust(). @agents_ret is the result of running the fence agents. Returns an
  * exit code.
  */
-static int verify_power_devices(struct fence_test *test, int agents_ret)
+static int verify_and_trust_power_devices(struct fence_test *test, int agents_ret)
 {
 	/*
 	 * An agent error, such as a failed login, does not show that the device controls the wrong
@@ -479,7 +479,7 @@ static int fence_and_restore_target(struct fence_test *test)
 	if (test->device->storage)
 		ret = ret ?: verify_storage_fence(test);
 	else
-		ret = verify_power_devices(test, ret);
+		ret = verify_and_trust_power_devices(test, ret);
 	for_each_tested_device(device, test)
 		if (device <= last)
 			restore_ret = restore_power_or_print_hint(test, device) ?: restore_ret;
@@ -547,7 +547,7 @@ static int make_target_leave_cluster(const struct fence_test *test)
 	}
 	while (vcsctl_is_member(test->ctl, test->cluster, nodeid))
 		sleep(1);
-	found = vcsctl_pending_fences(test->ctl, test->cluster, nodeid);
+	found = vcsctl_incomplete_fences(test->ctl, test->cluster, nodeid);
 	fences = json_array_size(found);
 	json_decref(found);
 	return fences ? vcsctl_fail(VCSCTL_ERROR,

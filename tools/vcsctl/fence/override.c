@@ -666,7 +666,7 @@ static int verify_no_writers_then_fence(struct override *override)
 
 static int refuse_if_run_on_witness(const struct override *override)
 {
-	if (!conf_is_witness(&override->conf, override->self))
+	if (!conf_node_is_witness(&override->conf, override->self))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "refused: this node is a witness, so it cannot check whether other nodes are writing to the shared disks. Run this command on a storage node");
@@ -728,7 +728,7 @@ static int verify_no_activity_then_fence(struct override *override)
 	return VCSCTL_OK;
 }
 
-int override_verify_nodes_off(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids,
+int override_verify_and_fence(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids,
 			      size_t nr)
 {
 	struct override override = { .ctl = ctl, .nr_nodes = nr };

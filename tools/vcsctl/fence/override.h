@@ -14,7 +14,7 @@
  * Returns VCSCTL_OK if there is no such evidence. Otherwise the reason has been printed, and the
  * override must not proceed.
  */
-int override_verify_nodes_off(struct vcsctl *ctl, const char *cluster,
+int override_verify_and_fence(struct vcsctl *ctl, const char *cluster,
 			      const uint32_t *nodeids, size_t nr);
 
 /*

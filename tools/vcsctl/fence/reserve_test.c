@@ -132,7 +132,7 @@ static int check_target_prerequisites(struct reserve_test *test)
 }
 
 /* Let the target's watchdog expire, and set @test->reset_ms. */
-static int watchdog_measure_reset_time(struct reserve_test *test)
+static int trigger_and_time_watchdog_reset(struct reserve_test *test)
 {
 	char script[256];
 	uint64_t begin;
@@ -329,7 +329,7 @@ static int verify_watchdog_not_marked_slow(const struct reserve_test *test)
 
 static int test_with_watchdog(struct reserve_test *test)
 {
-	int watchdog_ret, ret = watchdog_measure_reset_time(test);
+	int watchdog_ret, ret = trigger_and_time_watchdog_reset(test);
 
 	if (ret)
 		return ret;

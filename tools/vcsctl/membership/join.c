@@ -27,7 +27,7 @@
  * seconds.
  */
 
-static void choose_timing_profile(const struct vcsctl *ctl, struct join_request *join)
+static void add_timing_profile_option(const struct vcsctl *ctl, struct join_request *join)
 {
 	bool is_virtual;
 	char type[32];
@@ -548,7 +548,7 @@ int join_run(struct vcsctl *ctl, struct join_request *join)
 	if (!join->on_log)
 		join->on_log = print_join_refusal;
 	add_machine_id(ctl, join);
-	choose_timing_profile(ctl, join);
+	add_timing_profile_option(ctl, join);
 	add_fence_options(ctl, join);
 	if (join->wait)
 		vcsctl_subscribe(ctl);

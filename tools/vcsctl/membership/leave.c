@@ -100,7 +100,7 @@ static int prompt_on_quorum_loss(const char *name, int64_t remaining, int64_t qu
  * Warn and prompt if leaving would cost the cluster its quorum. If the cluster status is
  * unavailable, allow the leave.
  */
-static int check_quorum_before_leave(struct vcsctl *ctl, const char *name)
+static int prompt_if_leave_loses_quorum(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -156,7 +156,7 @@ static int leave_cluster(struct vcsctl *ctl, const struct leave_args *args, cons
 	int ret = VCSCTL_OK;
 
 	if (!args->force && !args->yes && !leaving)
-		ret = check_quorum_before_leave(ctl, name);
+		ret = prompt_if_leave_loses_quorum(ctl, name);
 	if (ret)
 		return ret;
 	if (args->wait)

@@ -86,7 +86,7 @@ static void service_on_join_log_entry(const json_t *event)
  * Update the systemd unit status. Returns an exit code once this node has left or has been evicted,
  * and -1 until then.
  */
-static int service_check_membership(const json_t *update, const void *arg)
+static int service_on_cluster_update(const json_t *update, const void *arg)
 {
 	const char *state = vcs_json_str(update, "state");
 	const char *reason = cluster_state_reason(update);
@@ -121,7 +121,7 @@ static int service_check_membership(const json_t *update, const void *arg)
  * Try to leave after this node was removed from the nodelist (safety.rst, T3). The leave fails
  * while local filesystems or services use the cluster, so the caller retries.
  */
-static void service_leave_after_removal(struct vcsctl *ctl, const char *cluster)
+static void service_try_leave_after_removal(struct vcsctl *ctl, const char *cluster)
 {
 	static bool logged;
 
@@ -145,11 +145,11 @@ static bool service_store_nodelist(struct vcsctl *ctl, const void *arg)
 	if (result == STORE_FAILED)
 		service_set_status("cannot store the nodelist", get_last_store_error());
 	if (result == STORE_REMOVED)
-		service_leave_after_removal(ctl, join->cluster);
+		service_try_leave_after_removal(ctl, join->cluster);
 	return result != STORE_DONE;
 }
 
-static int service_stop(struct vcsctl *ctl, const char *cluster)
+static int service_leave_cluster(struct vcsctl *ctl, const char *cluster)
 {
 	sd_notify(0, "STOPPING=1\nSTATUS=leaving");
 	return vcsctl_leave(ctl, cluster);
@@ -159,7 +159,7 @@ static int service_run(struct vcsctl *ctl, struct join_request *join, const stru
 {
 	const struct vcsctl_wait_spec spec = {
 		.cluster = join->cluster,
-		.check = service_check_membership,
+		.check = service_on_cluster_update,
 		.arg = join,
 		.on_wakeup = join->conf->nr_nodes ? service_store_nodelist : NULL,
 		.poll_s = SERVICE_POLL_S,
@@ -181,7 +181,7 @@ static int service_run(struct vcsctl *ctl, struct join_request *join, const stru
 		sd_notify(0, "READY=1");
 		ret = vcsctl_wait(ctl, &spec);
 	}
-	return ret == VCSCTL_SIGNALLED ? service_stop(ctl, join->cluster) : ret;
+	return ret == VCSCTL_SIGNALLED ? service_leave_cluster(ctl, join->cluster) : ret;
 }
 
 enum { OPT_WAIT = 256, OPT_NO_WAIT, OPT_FOREGROUND };
@@ -256,7 +256,7 @@ static int up_main(struct vcsctl *ctl, int argc, char **argv)
 							   "number of seconds",
 							   optarg, 0, 86400);
 	}
-	vcsctl_check_max_args(ctl, argc, argv, 1);
+	vcsctl_reject_extra_args(ctl, argc, argv, 1);
 	return up_load_conf_and_join(ctl, &join, argv[optind], foreground);
 }
 

@@ -23,7 +23,7 @@ struct add_args {
  * Choose a node ID that was never used. If the host is already in the nodelist, because the command
  * is being repeated, choose its existing ID.
  */
-static int choose_new_nodeid(struct change *change, struct add_args *args)
+static int find_or_allocate_nodeid(struct change *change, struct add_args *args)
 {
 	char address[INET6_ADDRSTRLEN];
 	const struct nodelist_entry *node;
@@ -74,7 +74,7 @@ static unsigned int count_other_non_witnesses(const struct change *change, uint3
 
 	nodelist_for_each(node, &change->nodelist)
 		nr += node->state != VCS_NODELIST_TOMBSTONE && node->nodeid != nodeid &&
-		      !conf_is_witness(&change->conf, node->nodeid);
+		      !conf_node_is_witness(&change->conf, node->nodeid);
 	return nr;
 }
 
@@ -181,7 +181,7 @@ static void print_new_node_instructions(struct change *change, const struct add_
 
 static int add_node(struct change *change, struct add_args *args)
 {
-	int ret = choose_new_nodeid(change, args) ?:
+	int ret = find_or_allocate_nodeid(change, args) ?:
 		  get_current_fence_sections(change, args->nodeid, &args->fence);
 
 	/*
@@ -189,7 +189,7 @@ static int add_node(struct change *change, struct add_args *args)
 	 * existing node would be inquorate until the new node joins.
 	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
-	args->is_witness = conf_is_witness(&change->conf, args->nodeid);
+	args->is_witness = conf_node_is_witness(&change->conf, args->nodeid);
 	ret = ret ?: nodelist_change_apply(change, add_node_to_nodelist, args);
 	if (!ret && !args->is_witness)
 		ret = journals_ensure_count(change->conf.cluster,
@@ -285,7 +285,7 @@ static int mark_nodes_removed_in_nodelist(struct change *change, struct nodelist
  */
 static bool confirm_removed_node_fence(struct change *change, uint32_t nodeid)
 {
-	json_t *pending = vcsctl_pending_fences(change->ctl, change->conf.cluster, nodeid);
+	json_t *pending = vcsctl_incomplete_fences(change->ctl, change->conf.cluster, nodeid);
 	size_t nr = json_array_size(pending);
 
 	json_decref(pending);
@@ -297,7 +297,8 @@ static bool confirm_removed_node_fence(struct change *change, uint32_t nodeid)
 	return !vcs_client_call(change->ctl->client, NULL, NULL);
 }
 
-static int set_tombstones_in_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
+static int confirm_fences_and_set_tombstones(struct change *change, struct nodelist *nodelist,
+					     void *arg)
 {
 	struct remove_args *args = arg;
 	uint32_t nodeid;
@@ -374,7 +375,7 @@ static int prompt_for_forced_removal(struct change *change, const struct remove_
 	return prompt_to_confirm_nodes_off();
 }
 
-static int verify_removed_nodes_off(struct change *change, const struct remove_args *args)
+static int verify_and_fence_removed_nodes(struct change *change, const struct remove_args *args)
 {
 	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
 	const struct nodelist_entry *node;
@@ -383,7 +384,7 @@ static int verify_removed_nodes_off(struct change *change, const struct remove_a
 	nodelist_for_each(node, &change->nodelist)
 		if (is_declared_off(args, node))
 			nodeids[nr++] = node->nodeid;
-	return override_verify_nodes_off(change->ctl, change->conf.path, nodeids, nr);
+	return override_verify_and_fence(change->ctl, change->conf.path, nodeids, nr);
 }
 
 static const char *describe_node_state(struct change *change, uint32_t nodeid)
@@ -469,11 +470,11 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 		ret = args->powered_off ? prompt_for_forced_removal(change, args) :
 					  prompt_for_removal(change, args);
 	if (!ret && args->powered_off)
-		ret = verify_removed_nodes_off(change, args);
+		ret = verify_and_fence_removed_nodes(change, args);
 	change->force = args->powered_off;
 	ret = ret ?: nodelist_change_apply(change, mark_nodes_removed_in_nodelist, args);
 	change->force = false;
-	ret = ret ?: nodelist_change_apply(change, set_tombstones_in_nodelist, args);
+	ret = ret ?: nodelist_change_apply(change, confirm_fences_and_set_tombstones, args);
 	if (!ret)
 		print_removal_instructions(change, args);
 	else
@@ -626,7 +627,7 @@ static int load_fence_sections(const struct change *change, struct set_args *arg
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "%s has no node sections, so there is nothing to distribute",
 				   conf->fence_path);
-	if (!ret && conf_is_witness(conf, args->nodeid) &&
+	if (!ret && conf_node_is_witness(conf, args->nodeid) &&
 	    node_is_in_any_group(change, args->nodeid))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s cannot become a witness, because it runs cluster services, which require a fence device; stop vcs-dlmd and vcs-guestd on it first",
@@ -643,7 +644,7 @@ static void print_fence_devices(struct change *change, uint32_t nodeid)
 					 NULL;
 	size_t i, j;
 
-	if (conf_is_witness(&change->conf, nodeid))
+	if (conf_node_is_witness(&change->conf, nodeid))
 		change_printf(change, "%s is now a witness, and has no fence device.\n",
 			      get_node_label(change, nodeid));
 	else
@@ -723,7 +724,7 @@ const struct vcsctl_cmd cmd_node_set = {
 
 /* vcsctl key rotate: both the old and the new key are accepted until every node has the new one. */
 
-static int add_new_key_to_nodelist(struct change *change, struct nodelist *nodelist, void *unused)
+static int request_new_cluster_key(struct change *change, struct nodelist *nodelist, void *unused)
 {
 	const struct nodelist_entry *node;
 
@@ -782,7 +783,7 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 	 * rotation cannot be kept, because a node that has since been removed may know that key.
 	 */
 	ret = nodelist_change_apply(&change, drop_old_key_from_nodelist, &force) ?:
-	      nodelist_change_apply(&change, add_new_key_to_nodelist, NULL) ?:
+	      nodelist_change_apply(&change, request_new_cluster_key, NULL) ?:
 	      nodelist_change_apply(&change, drop_old_key_from_nodelist, &force);
 	if (!ret)
 		change_printf(&change, "%s has a new key, and no longer accepts the old one.\n",

@@ -65,7 +65,7 @@ void user_data_apply_disk_changes(const json_t *user_data, char **text)
 
 	json_object_foreach(json_object_get(user_data, KEY_CHANGES), name, state) {
 		suffix = vcs_disk_state_suffix(json_integer_value(state));
-		if (conf_is_wwid(name) && json_is_integer(state) &&
+		if (is_valid_wwid(name) && json_is_integer(state) &&
 		    (suffix || json_integer_value(state) == DISK_UNLISTED))
 			edit_set_disk(text, name, suffix);
 	}

@@ -405,7 +405,7 @@ static bool nodelist_has_witness(const struct change *change, const struct nodel
 
 	nodelist_for_each(node, nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE &&
-		    conf_is_witness(&change->conf, node->nodeid))
+		    conf_node_is_witness(&change->conf, node->nodeid))
 			return true;
 	return false;
 }

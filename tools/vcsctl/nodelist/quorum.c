@@ -219,11 +219,11 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 	if (ret)
 		return ret;
 	missing->incarnations = vcsctl_dump(change->ctl, VCS_CMD_GET_NODE, cluster);
-	fences = vcsctl_pending_fences(change->ctl, cluster, 0);
+	fences = vcsctl_incomplete_fences(change->ctl, cluster, 0);
 	json_array_extend(missing->incarnations, fences);
 	json_decref(fences);
 	change->force = true;
-	ret = override_verify_nodes_off(change->ctl, change->conf.path, missing->nodeids,
+	ret = override_verify_and_fence(change->ctl, change->conf.path, missing->nodeids,
 					missing->nr) ?:
 	      nodelist_change_apply(change, revoke_missing_node_votes, missing) ?:
 	      confirm_missing_node_fences(change, missing);

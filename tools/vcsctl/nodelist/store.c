@@ -31,7 +31,7 @@ static int set_store_error_from_errno(const char *path)
 int put_stored_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store)
 {
 	size_t len = 0;
-	char *blob = edit_read_file(conf->nodelist_path, &len);
+	char *blob = read_regular_file(conf->nodelist_path, &len);
 	int ret = VCSCTL_OK;
 	struct stat st;
 
@@ -56,7 +56,7 @@ int put_stored_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool w
 static bool file_has_contents(const char *path, const void *data, size_t len)
 {
 	size_t old_len = 0;
-	char *old = edit_read_file(path, &old_len);
+	char *old = read_regular_file(path, &old_len);
 	bool same = old && old_len == len && !memcmp(old, data, len);
 
 	if (old)
@@ -238,7 +238,7 @@ static void edit_disk_lines(char **text, struct conf *conf, const struct nodelis
 
 static int store_conf_file(struct conf *conf, struct nodelist *nodelist)
 {
-	char *text = edit_read_file(conf->path, NULL), *full_text = NULL;
+	char *text = read_regular_file(conf->path, NULL), *full_text = NULL;
 	int ret = text ? conf_reload_from_text(conf, text) : set_store_error_from_errno(conf->path);
 
 	if (!ret) {
@@ -272,7 +272,7 @@ static bool local_node_is_removed(struct nodelist *nodelist)
  * If the result is true, the caller must not store the nodelist. As long as the nodelist is not
  * stored, vcs-fenced refuses to fence, so the outdated fence.conf cannot power off the wrong host.
  */
-static bool local_fence_conf_is_stale(const struct conf *conf, struct nodelist *nodelist)
+static bool set_error_if_fence_conf_is_stale(const struct conf *conf, struct nodelist *nodelist)
 {
 	if (!nodelist_missed_fence_conf_update(nodelist) ||
 	    nodelist_find(nodelist, nodelist->self)->state == VCS_NODELIST_TOMBSTONE ||
@@ -286,7 +286,8 @@ static bool local_fence_conf_is_stale(const struct conf *conf, struct nodelist *
 
 int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
 {
-	if (local_fence_conf_is_stale(conf, nodelist) || store_fence_sections(conf, nodelist))
+	if (set_error_if_fence_conf_is_stale(conf, nodelist) ||
+	    store_fence_sections(conf, nodelist))
 		return -1;
 	if (file_write_if_changed(conf->nodelist_path, nodelist->blob, nodelist->blob_len) ||
 	    (nodelist->has_key && store_cluster_key(conf, nodelist)))

@@ -129,7 +129,7 @@ static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 	struct vcs_error e;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 1);
+	vcsctl_reject_extra_args(ctl, argc, argv, 1);
 	waiting = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, NULL, &e);
 	if (json_array_size(waiting) && !kernel_has_cluster(ctl, argv[optind])) {
 		listeners = json_array();
@@ -196,7 +196,7 @@ static int provider_list_main(struct vcsctl *ctl, int argc, char **argv)
 	json_t *providers;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 0);
+	vcsctl_reject_extra_args(ctl, argc, argv, 0);
 	providers = vcsctl_dump(ctl, VCS_CMD_GET_PROVIDER, NULL);
 	if (ctl->json)
 		vcsctl_print_json(providers);

@@ -382,7 +382,7 @@ static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 }
 
 /* Find the holders' PIDs in /proc/locks: "2: FLOCK  ADVISORY  WRITE 164 fe:00:7003 0 EOF". */
-static void flock_find_holders(const json_t *lock, const struct locks *locks)
+static void flock_add_holder_pids(const json_t *lock, const struct locks *locks)
 {
 	char line[256], device[64];
 	FILE *file;
@@ -404,7 +404,7 @@ static void flock_find_holders(const json_t *lock, const struct locks *locks)
 }
 
 /* Find the tasks that are blocked in flock(), by reading /proc/PID/task/TID/syscall. */
-static void flock_find_waiters(const json_t *lock, const struct locks *locks)
+static void flock_add_waiter_pids(const json_t *lock, const struct locks *locks)
 {
 	char text[128], path[64];
 	int number, fd, pid;
@@ -476,8 +476,8 @@ static void locks_add_pids_and_names(const struct locks *locks)
 
 	json_array_foreach(locks->all, i, lock) {
 		if (!strcmp(vcs_json_str(lock, "lock"), "flock")) {
-			flock_find_holders(lock, locks);
-			flock_find_waiters(lock, locks);
+			flock_add_holder_pids(lock, locks);
+			flock_add_waiter_pids(lock, locks);
 		}
 		lock_add_command_names(lock, "holders", locks->local);
 		lock_add_command_names(lock, "waiters", locks->local);

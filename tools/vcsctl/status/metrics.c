@@ -282,7 +282,7 @@ static int metrics_write_file(struct vcsctl *ctl, const char *path)
 static int metrics_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 1);
+	vcsctl_reject_extra_args(ctl, argc, argv, 1);
 	if (optind < argc)
 		return metrics_write_file(ctl, argv[optind]);
 	metrics_print(ctl, stdout);

@@ -220,7 +220,7 @@ static void print_snapshot_text(const struct monitor *m, const json_t *clusters)
 	puts("--");
 }
 
-static void print_json_line(json_t *object)
+static void print_json_line_and_free(json_t *object)
 {
 	json_dumpf(object, stdout, JSON_COMPACT);
 	putchar('\n');
@@ -238,10 +238,10 @@ static void monitor_print_snapshot(const struct monitor *m, const json_t *cluste
 			json_array_append(shown, c);
 	}
 	if (m->ctl->json)
-		print_json_line(json_pack("{s:s, s:s, s:O}", "event",
-					  !strcmp(m->resync_reason, RESYNC_START) ? "begin" :
-								"resync",
-					  "text", m->resync_reason, "clusters", shown));
+		print_json_line_and_free(json_pack("{s:s, s:s, s:O}", "event",
+						   !strcmp(m->resync_reason, RESYNC_START) ?
+						   "begin" : "resync",
+						   "text", m->resync_reason, "clusters", shown));
 	else
 		print_snapshot_text(m, shown);
 	json_decref(shown);
@@ -266,7 +266,7 @@ static void monitor_on_module_unload(struct monitor *m)
 		return;
 	monitor_dispatch(m);
 	if (m->ctl->json)
-		print_json_line(json_pack("{s:s}", "event", "unloaded"));
+		print_json_line_and_free(json_pack("{s:s}", "event", "unloaded"));
 	else
 		puts("-- module vcs was unloaded; waiting for it to be reloaded");
 	vcs_client_close(m->ctl->client);
@@ -297,7 +297,7 @@ static void monitor_on_module_load(struct monitor *m)
 		exit(vcsctl_fail_error(&e));
 }
 
-static void monitor_detect_module_reload(struct monitor *m)
+static void monitor_handle_module_change(struct monitor *m)
 {
 	int ret = vcs_watch_dispatch(m->watch);
 
@@ -323,7 +323,7 @@ static void monitor_resync(struct monitor *m)
 		json_decref(clusters);
 		return;
 	}
-	monitor_detect_module_reload(m);
+	monitor_handle_module_change(m);
 	if (m->ctl->client)
 		exit(vcsctl_fail_error(&e));
 }
@@ -343,7 +343,7 @@ static int monitor_loop(struct monitor *m)
 					   strerror(errno));
 		if (monitor_dispatch(m))
 			return vcsctl_fail(VCSCTL_ERROR, "cannot receive events from the kernel");
-		monitor_detect_module_reload(m);
+		monitor_handle_module_change(m);
 		if (m->resync_reason)
 			monitor_resync(m);
 		/*
@@ -362,7 +362,7 @@ static int monitor_main(struct vcsctl *ctl, int argc, char **argv)
 	struct vcs_error e;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 1);
+	vcsctl_reject_extra_args(ctl, argc, argv, 1);
 	m.cluster = argv[optind];
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	monitor_reset_sequence_numbers(&m);

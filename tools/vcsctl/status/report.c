@@ -99,7 +99,7 @@ void copy_redacted_file(FILE *from, FILE *to)
 	"	\"$VCSCTL\" " command " \"$c\"\n" \
 	"done"
 
-static void print_conf_files(FILE *to)
+static void print_redacted_conf_files(FILE *to)
 {
 	glob_t found;
 	FILE *file;
@@ -118,7 +118,10 @@ static void print_conf_files(FILE *to)
 	globfree(&found);
 }
 
-/* The report's sections. $VCSCTL is this program; a NULL @command runs print_conf_files(). */
+/*
+ * The report's sections. $VCSCTL is this program; a NULL @command runs
+ * print_redacted_conf_files().
+ */
 static const struct {
 	const char *title, *command;
 } sections[] = {
@@ -186,7 +189,7 @@ static char *collect_report_section(const char *command)
 	if (command)
 		print_command_output(command, to);
 	else
-		print_conf_files(to);
+		print_redacted_conf_files(to);
 	fclose(to);
 	return text;
 }
@@ -235,7 +238,7 @@ static int report_main(struct vcsctl *ctl, int argc, char **argv)
 	size_t i;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_check_max_args(ctl, argc, argv, 0);
+	vcsctl_reject_extra_args(ctl, argc, argv, 0);
 	if (geteuid())
 		return vcsctl_fail(VCSCTL_DENIED,
 				   "permission denied: the report must be run as root");

@@ -255,7 +255,7 @@ static void set_wait_cause_from_listeners(struct vcsctl *ctl, json_t *cluster)
 	json_decref(listeners);
 }
 
-void stall_find_cause(struct vcsctl *ctl, json_t *cluster)
+void stall_refine_wait_cause(struct vcsctl *ctl, json_t *cluster)
 {
 	set_wait_cause_from_listeners(ctl, cluster);
 	set_wait_cause_from_local_dlm(ctl, cluster);

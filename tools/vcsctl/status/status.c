@@ -166,7 +166,7 @@ static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool v
 	s.fences = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE, name, &e);
 	s.fence_methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD, name, &e);
 	s.nodes = nodes_collect(ctl, cluster, s.log, s.fences);
-	stall_find_cause(ctl, cluster);
+	stall_refine_wait_cause(ctl, cluster);
 	add_node_name_to_json(ctl, name, cluster, "local_node", "name");
 	if (cluster_in_state(cluster, "member"))
 		json_object_set_new(cluster, "present_votes",
@@ -290,7 +290,7 @@ static int status_main(struct vcsctl *ctl, int argc, char **argv)
 
 	while (vcsctl_getopt(ctl, argc, argv, "v", options) != -1)
 		verbose = true;
-	vcsctl_check_max_args(ctl, argc, argv, 1);
+	vcsctl_reject_extra_args(ctl, argc, argv, 1);
 	return optind < argc ? status_show_one(ctl, argv[optind], verbose) :
 			       status_show_all(ctl, verbose);
 }

@@ -143,7 +143,7 @@ bool stall_cause_is_fault(const char *cause);
  * a fault that blocks the recovery. Otherwise, look for a local cause that the kernel cannot see.
  * May block for two seconds.
  */
-void stall_find_cause(struct vcsctl *ctl, json_t *cluster);
+void stall_refine_wait_cause(struct vcsctl *ctl, json_t *cluster);
 /* Returns how long the wait named by "waiting_for" in @cluster has lasted, or -1 if unknown. */
 int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
 /* Write @cause to @text, with the name of a node in place of its ID. Returns @text. */
