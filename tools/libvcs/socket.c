@@ -384,7 +384,7 @@ static void socket_dispatch_datagram(struct vcsi_socket *s, struct call_state *c
 }
 
 /* Receive one datagram, and ignore it unless the kernel sent it. */
-static int socket_recv(struct vcsi_socket *s, struct call_state *call)
+static int socket_recv_and_dispatch(struct vcsi_socket *s, struct call_state *call)
 {
 	struct sockaddr_nl from = { 0 };
 	socklen_t from_len = sizeof(from);
@@ -408,7 +408,7 @@ static int socket_recv(struct vcsi_socket *s, struct call_state *call)
 
 int vcsi_receive(struct vcsi_socket *s)
 {
-	int ret = socket_recv(s, NULL);
+	int ret = socket_recv_and_dispatch(s, NULL);
 
 	if (ret && ret != -EAGAIN)
 		vcsi_fail(s, -ret, "cannot receive from the kernel: %s", vcsi_strerror(-ret));
@@ -446,7 +446,7 @@ static int socket_send_and_receive(struct vcsi_socket *s, vcsi_msg_fn fn, void *
 	if (ret)
 		return ret;
 	while (!call.done) {
-		ret = socket_recv(s, &call);
+		ret = socket_recv_and_dispatch(s, &call);
 		if (ret == -EAGAIN)
 			return vcsi_fail(s, ENOBUFS, "the reply was lost");
 		if (ret)

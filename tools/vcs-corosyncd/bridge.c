@@ -42,7 +42,7 @@ static bool cluster_is_gone(const struct node *node, int ret)
 		!strcmp(vcs_bridge_error(node->bridge)->attr, "CLUSTER"));
 }
 
-bool node_check_bridge_result(struct node *node, int ret, const char *what)
+bool node_handle_bridge_result(struct node *node, int ret, const char *what)
 {
 	if (!ret)
 		return true;
@@ -74,7 +74,7 @@ void node_evict_self(struct node *node, enum vcs_leave_reason reason, const char
 {
 	node_log(node, "this node has been evicted: %s", why);
 	node->phase = NODE_ENDED;
-	node_check_bridge_result(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
+	node_handle_bridge_result(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
 }
 
 /* Drop the messages that were submitted in an earlier view. */
@@ -149,7 +149,7 @@ void node_publish_view(struct node *node, const struct cman_view *from)
 
 	fill_bridge_view(node, &view, from, members, departed);
 	if (!node->closing &&
-	    !node_check_bridge_result(node, vcs_bridge_publish_view(node->bridge, &view), "VIEW"))
+	    !node_handle_bridge_result(node, vcs_bridge_publish_view(node->bridge, &view), "VIEW"))
 		return;
 	node->uuid = from->uuid;
 	node->generation = from->generation;
@@ -256,9 +256,9 @@ void node_deliver_msgs(struct node *node)
 		node_start_batching(node);
 	node->nr_msgs = 0;
 	if (nr && node->phase == NODE_ACTIVE && !node->closing)
-		node_check_bridge_result(node, vcs_bridge_deliver_all(node->bridge,
-								      node->msgs, nr),
-					 "DELIVER");
+		node_handle_bridge_result(node, vcs_bridge_deliver_all(node->bridge,
+								       node->msgs, nr),
+					  "DELIVER");
 }
 
 /*
@@ -283,9 +283,9 @@ void node_report_quorum_state(struct node *node)
 	node->reported_generation = node->generation;
 	node->reported_quorate = quorate;
 	scnprintf(node->reported_reason, sizeof(node->reported_reason), "%s", reason);
-	node_check_bridge_result(node, vcs_bridge_set_quorate(node->bridge, node->uuid.id,
-							      node->generation, quorate, reason),
-				 "QUORATE");
+	node_handle_bridge_result(node, vcs_bridge_set_quorate(node->bridge, node->uuid.id,
+							       node->generation, quorate, reason),
+				  "QUORATE");
 }
 
 static void handle_quorate_action(struct node *node, const struct cman_action *action)
@@ -322,7 +322,7 @@ static void ask_kernel_if_node_may_join(struct node *node, const struct cman_act
 
 	/* These two errors only deny the join: -EBUSY, and -ESHUTDOWN if this node is leaving. */
 	if (ret && ret != -EBUSY && ret != -ESHUTDOWN) {
-		node_check_bridge_result(node, ret, "MAY_JOIN");
+		node_handle_bridge_result(node, ret, "MAY_JOIN");
 		return;
 	}
 	event.admit.granted = !ret;
@@ -333,8 +333,8 @@ void node_fail_join(struct node *node, int err, const char *reason)
 {
 	node_log(node, "cannot join: %s", reason);
 	node->phase = NODE_ENDED;
-	node_check_bridge_result(node, vcs_bridge_join_failed(node->bridge, err, reason),
-				 "JOIN_FAILED");
+	node_handle_bridge_result(node, vcs_bridge_join_failed(node->bridge, err, reason),
+				  "JOIN_FAILED");
 }
 
 static void report_refused_join_to_kernel(struct node *node, const struct cman_action *action)
@@ -350,8 +350,8 @@ static void complete_leave(struct node *node)
 	node_log(node, "left the cluster");
 	node->phase = NODE_ENDED;
 	if (node->leave_seq)
-		node_check_bridge_result(node, vcs_bridge_result(node->bridge, node->leave_seq),
-					 "RESULT");
+		node_handle_bridge_result(node, vcs_bridge_result(node->bridge, node->leave_seq),
+					  "RESULT");
 }
 
 /*
@@ -461,7 +461,7 @@ static void run_protocol_action(struct node *node, const struct cman_action *act
 		break;
 	case CMAN_ACT_STORE_NODELIST:
 		drop_stale_addresses(node);
-		/* node_save_nodelist() stores the nodelist at the next heartbeat. */
+		/* node_save_nodelist_async() stores the nodelist at the next heartbeat. */
 		break;
 	case CMAN_ACT_WAITING:
 		/* Nothing to do: CMAN_ACT_LOG reports the same information. */

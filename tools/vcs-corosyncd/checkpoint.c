@@ -64,8 +64,8 @@ bool node_store_checkpoint(struct node *node, u64 position)
 	 * If the checkpoint cannot be stored, the callers send no packets. The peers thus never see
 	 * protocol state that a daemon restart would lose.
 	 */
-	return node_check_bridge_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
-							       w.len + len), "STORE") &&
+	return node_handle_bridge_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
+								w.len + len), "STORE") &&
 	       node->phase == NODE_ACTIVE;
 }
 
@@ -280,13 +280,13 @@ void node_resume_cluster(struct node *node)
 		node->suspended = false;
 		node->reported_generation = node->generation;
 		node->reported_quorate = quorate;
-		if (!node_check_bridge_result(node,
-					      vcs_bridge_resume(node->bridge, node->uuid.id,
-								node->generation, quorate,
-								quorate ?
-								"enough votes are reachable" :
-								node->reason),
-					      "RESUME"))
+		if (!node_handle_bridge_result(node,
+					       vcs_bridge_resume(node->bridge, node->uuid.id,
+								 node->generation, quorate,
+								 quorate ?
+								 "enough votes are reachable" :
+								 node->reason),
+					       "RESUME"))
 			return;
 		node_log(node, "resumed view %llu, %squorate", node->generation,
 			 quorate ? "" : "not ");

@@ -529,7 +529,7 @@ static void join_or_leave_cpg_group(struct corosync *corosync)
 }
 
 /* Report all peers as lost if corosync has stopped looping back this node's own messages. */
-static void detect_corosync_stall(struct corosync *corosync)
+static void report_peers_lost_if_stalled(struct corosync *corosync)
 {
 	/* Skip the check in a single-node cluster, which sends no messages. */
 	if (cman_set_weight(corosync->node->sm.all) == 1)
@@ -570,7 +570,7 @@ void corosync_tick(struct corosync *corosync)
 	}
 	join_or_leave_cpg_group(corosync);
 	report_nodes_outside_ring(corosync);
-	detect_corosync_stall(corosync);
+	report_peers_lost_if_stalled(corosync);
 }
 
 static bool error_is_disconnect(cs_error_t result)

@@ -100,10 +100,10 @@ static int load_nodelist(void *arg, u8 *data, size_t max)
 	return nodelist_file_load(&nodelist_file, data, max);
 }
 
-static void save_nodelist(void *arg, const u8 *data, size_t len)
+static void start_nodelist_save(void *arg, const u8 *data, size_t len)
 {
 	(void)arg;
-	nodelist_file_save(&nodelist_file, data, len);
+	nodelist_file_start_save(&nodelist_file, data, len);
 }
 
 static int get_nodelist_save_result(void *arg)
@@ -226,7 +226,7 @@ static int run_daemon(const char *name_arg, bool foreground)
 		.conf = read_conf_from_corosync,
 		.address = get_address_from_corosync,
 		.load = load_nodelist,
-		.save = save_nodelist,
+		.save = start_nodelist_save,
 		.saved = get_nodelist_save_result,
 		.file = nodelist_file.path,
 		.log = log_node_message,

@@ -57,7 +57,7 @@ void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t
 	compatible = frame_is_compatible(&frame, cman_initial_nodelist_digest(&node->sm),
 					 node->grace_ms);
 	if (!frame_is_for_node(&frame, node->sm.self, compatible) ||
-	    !node_check_packet_nodelist(node, nodeid, &frame, compatible))
+	    !node_handle_nodelist_mismatch(node, nodeid, &frame, compatible))
 		return;
 	event.packet.nodeid = nodeid;
 	event.packet.incarnation = frame.incarnation;
@@ -120,14 +120,14 @@ void node_tick(struct node *node, u32 late_ms)
 		 */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch_kernel_requests(node);
-	} else if (!node_check_bridge_result(node, vcs_bridge_ping(node->bridge), "PING")) {
+	} else if (!node_handle_bridge_result(node, vcs_bridge_ping(node->bridge), "PING")) {
 		/* Send nothing: the daemon no longer owns the bridge (e.g. it has timed out). */
 		return;
 	}
 	node_start_protocol_if_ready(node);
 	/* Allow a new SUBMIT packet to be sent, in case the packet in flight was lost. */
 	node->submit_in_flight = false;
-	node_save_nodelist(node);
+	node_save_nodelist_async(node);
 	node_process_event(node, &event);
 	node_sync_nodelist(node);
 }
@@ -180,7 +180,7 @@ static void on_leave_request(struct vcs_bridge *bridge, uint64_t seq, enum vcs_u
 			 "forced leave: leaving the cluster without notifying the other nodes");
 	if (node->phase != NODE_UNCLAIMED)
 		node->phase = NODE_ENDED;
-	node_check_bridge_result(node, vcs_bridge_result(bridge, seq), "RESULT");
+	node_handle_bridge_result(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
 static void on_submit_request(struct vcs_bridge *bridge, uint64_t seq,
@@ -216,7 +216,7 @@ static void on_fence_result(struct vcs_bridge *bridge, uint64_t seq,
 	struct node *node = arg;
 
 	node_process_event(node, &event);
-	node_check_bridge_result(node, vcs_bridge_result(bridge, seq), "RESULT");
+	node_handle_bridge_result(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
 const struct vcs_bridge_ops node_ops = {

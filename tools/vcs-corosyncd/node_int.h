@@ -24,8 +24,8 @@ void node_log(struct node *node, const char *fmt, ...);
  * node_tick() reconnects with vcs_bridge_claim().
  */
 void node_schedule_bridge_reconnect(struct node *node, const char *what);
-/* Check the result @ret of a bridge call. Returns false if the daemon has lost the bridge. */
-bool node_check_bridge_result(struct node *node, int ret, const char *what);
+/* Handle the result @ret of a bridge call. Returns false if the daemon has lost the bridge. */
+bool node_handle_bridge_result(struct node *node, int ret, const char *what);
 void node_evict_self(struct node *node, enum vcs_leave_reason reason, const char *why);
 void node_fail_join(struct node *node, int err, const char *reason);
 void node_publish_view(struct node *node, const struct cman_view *view);
@@ -49,10 +49,10 @@ int node_process_event(struct node *node, struct cman_event *event);
 
 /* nodelist.c */
 bool node_load_nodelist(struct node *node, struct cman_config *config);
-void node_save_nodelist(struct node *node);
-/* Check a packet for a nodelist mismatch. Returns false if the packet must be dropped. */
-bool node_check_packet_nodelist(struct node *node, u32 nodeid, const struct frame *frame,
-				bool compatible);
+void node_save_nodelist_async(struct node *node);
+/* Handle any nodelist mismatch that a packet shows. Returns false if the packet must be dropped. */
+bool node_handle_nodelist_mismatch(struct node *node, u32 nodeid, const struct frame *frame,
+				   bool compatible);
 void node_sync_nodelist(struct node *node);
 void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame *frame);
 

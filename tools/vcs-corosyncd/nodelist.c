@@ -106,7 +106,7 @@ static void complete_nodelist_save(struct node *node, int err)
  * Write the nodelist to its file if the nodelist has changed. A node writes the file only while it
  * is a member, or after it has been removed from the nodelist (safety.rst, T3).
  */
-void node_save_nodelist(struct node *node)
+void node_save_nodelist_async(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
 	struct nodelist_save *save = &node->save;
@@ -265,9 +265,9 @@ static bool reject_grace_period_mismatch(struct node *node, u32 nodeid)
 	return false;
 }
 
-/* Check a received packet for nodelist mismatches that the protocol cannot detect by itself. */
-bool node_check_packet_nodelist(struct node *node, u32 nodeid, const struct frame *frame,
-				bool compatible)
+/* Detect and handle the nodelist mismatches that the protocol cannot detect by itself. */
+bool node_handle_nodelist_mismatch(struct node *node, u32 nodeid, const struct frame *frame,
+				   bool compatible)
 {
 	bool member = node->sm.role == CMAN_ROLE_MEMBER, is_new = !node->sm.reconfig.stored;
 	bool is_nodelist = frame->data[0] == CMAN_MSG_NODELIST;

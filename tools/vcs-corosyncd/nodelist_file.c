@@ -69,7 +69,7 @@ int nodelist_file_load(const struct nodelist_file *file, u8 *data, size_t max)
 	return len;
 }
 
-void nodelist_file_save(struct nodelist_file *file, const u8 *data, size_t len)
+void nodelist_file_start_save(struct nodelist_file *file, const u8 *data, size_t len)
 {
 	memcpy(file->data, data, len);
 	file->len = len;

@@ -29,6 +29,6 @@ int nodelist_file_start_writer(struct nodelist_file *file, const char *dir, cons
 /* Read the file into @data. Returns the number of bytes read, or a negative errno. */
 int nodelist_file_load(const struct nodelist_file *file, u8 *data, size_t max);
 /* Start a write. Must not be called while @file->result is -EINPROGRESS. */
-void nodelist_file_save(struct nodelist_file *file, const u8 *data, size_t len);
+void nodelist_file_start_save(struct nodelist_file *file, const u8 *data, size_t len);
 
 #endif

@@ -114,7 +114,7 @@ static bool read_member_from_sysfs(const char *path, struct member *member)
 	return member->distance && member->incarnation[0];
 }
 
-static void read_members(void)
+static void refresh_member_list(void)
 {
 	struct member *members;
 	glob_t paths = { 0 };
@@ -132,7 +132,7 @@ static void read_members(void)
 	monitor.nr_members = nr;
 }
 
-static void check_next_device(void);
+static void start_next_device_check(void);
 
 static void start_agent_on_device(const char *action, agent_done done)
 {
@@ -162,7 +162,7 @@ static void on_second_power_status(void *arg, const struct agent_result *result)
 		log_device_message(LOG_ERR,
 				   DISTRUST_REASON " and will not be used: " DISTRUST_REMEDY);
 	}
-	check_next_device();
+	start_next_device_check();
 }
 
 static void stop_packet_capture(void)
@@ -185,7 +185,7 @@ static void on_packet_capture_timeout(struct watch *watch)
 {
 	(void)watch;
 	stop_packet_capture();
-	check_next_device();
+	start_next_device_check();
 }
 
 static void start_packet_capture(struct watch *timer)
@@ -216,7 +216,7 @@ static void on_agent_monitor_result(void *arg, const struct agent_result *result
 	(void)arg;
 	monitor.agent = NULL;
 	if (fence_result_from_status(result) == VCS_FENCE_SUCCESS)
-		check_next_device();
+		start_next_device_check();
 	else
 		loop_start_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS,
 				 start_packet_capture);
@@ -239,10 +239,10 @@ static void on_first_power_status(void *arg, const struct agent_result *result)
 	if (fence_result_from_status(result) == VCS_FENCE_SUCCESS)
 		start_agent_on_device("monitor", on_agent_monitor_result);
 	else
-		check_next_device();
+		start_next_device_check();
 }
 
-static void check_next_device(void)
+static void start_next_device_check(void)
 {
 	const struct device *end = monitor.target->devices + monitor.target->nr_devices;
 
@@ -270,7 +270,7 @@ static void clear_declared_off_if_alive(const struct member *member)
 		declared_off_remove_record(member->cluster, member->nodeid);
 }
 
-static void check_member_devices(struct member *member)
+static void start_member_device_checks(struct member *member)
 {
 	clear_declared_off_if_alive(member);
 	monitor.last_check_ms = now_ms();
@@ -279,7 +279,7 @@ static void check_member_devices(struct member *member)
 	monitor.member = *member;
 	monitor.device = NULL;
 	if (monitor.target)
-		check_next_device();
+		start_next_device_check();
 }
 
 static struct member *least_recently_checked_member(void)
@@ -312,7 +312,7 @@ static void on_device_monitor_tick(struct watch *tick)
 	nr_listed = count_sysfs_nodes();
 	if (generations != monitor.generations || nr_listed != monitor.nr_listed ||
 	    interval_elapsed) {
-		read_members();
+		refresh_member_list();
 		/* Publish the distrust records again, in case a node has missed them. */
 		for (i = 0; i < monitor.nr_members; i++)
 			distrust_publish_for_node(monitor.fenced, monitor.members[i].cluster,
@@ -323,7 +323,7 @@ static void on_device_monitor_tick(struct watch *tick)
 	monitor.nr_listed = nr_listed;
 	member = least_recently_checked_member();
 	if (member && (!member->checked_ms || interval_elapsed))
-		check_member_devices(member);
+		start_member_device_checks(member);
 }
 
 void device_monitor_start(struct fenced *fenced)

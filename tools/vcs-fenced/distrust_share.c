@@ -210,7 +210,7 @@ static bool fence_test_is_running(void)
 	return locked;
 }
 
-static void publish_node_distrust_cb(uint32_t nodeid, void *arg)
+static void republish_node_distrust(uint32_t nodeid, void *arg)
 {
 	const struct exchange *exchange = arg;
 
@@ -226,7 +226,7 @@ void distrust_publish_all_records(struct fenced *f)
 		return;
 	for (size_t i = 0; i < clusters.gl_pathc; i++) {
 		exchange.cluster = strrchr(clusters.gl_pathv[i], '/') + 1;
-		distrust_walk_records(exchange.cluster, publish_node_distrust_cb, &exchange);
+		distrust_walk_records(exchange.cluster, republish_node_distrust, &exchange);
 	}
 	globfree(&clusters);
 }

@@ -32,7 +32,7 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
  * Kills the agent and stops retrying. The result is reported only after the agent has exited,
  * because the agent may already have fenced the node.
  */
-void job_cancel(struct job *job);
+void job_request_cancel(struct job *job);
 /* Kills the agent and frees the job without calling any callback. */
 void job_abort(struct job *job);
 
@@ -81,7 +81,7 @@ struct fenced {
 int netlink_start(struct fenced *f);
 void netlink_stop(struct fenced *f);
 /* Queries the kernel for pending fence requests, and accepts those that this daemon serves. */
-void netlink_scan_requests(struct fenced *f);
+void netlink_start_pending_fences(struct fenced *f);
 /* Handles the queued netlink notifications. */
 void netlink_dispatch(struct fenced *f);
 

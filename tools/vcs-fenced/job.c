@@ -145,8 +145,8 @@ static void job_record_result(struct job *job, enum vcs_fence_result result,
 		job_log_agent_output(job, run_result);
 }
 
-static void job_run_agent_with_timeout(struct job *job, const char *action, uint64_t limit_ms,
-				       agent_done done)
+static void job_start_agent_with_timeout(struct job *job, const char *action, uint64_t limit_ms,
+					 agent_done done)
 {
 	const struct device *device = &job->target->devices[job->cur];
 
@@ -157,9 +157,9 @@ static void job_run_agent_with_timeout(struct job *job, const char *action, uint
 	job->agent = agent_start(job->loop, device, action, limit_ms, done, job);
 }
 
-static void job_run_agent(struct job *job, const char *action, agent_done done)
+static void job_start_agent(struct job *job, const char *action, agent_done done)
 {
-	job_run_agent_with_timeout(job, action, UINT64_MAX, done);
+	job_start_agent_with_timeout(job, action, UINT64_MAX, done);
 }
 
 static void job_start_attempt_with_delay(struct watch *timer);
@@ -231,7 +231,7 @@ static bool job_select_next_device(struct job *job, bool same_level)
 	return true;
 }
 
-static void job_power_on_target(struct job *job);
+static void job_power_on_next_or_destroy(struct job *job);
 
 static void power_on_done(void *arg, const struct agent_result *run_result)
 {
@@ -247,7 +247,7 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 		job_log_agent_output(job, run_result);
 		job_destroy(job);
 	} else if (job_select_next_device(job, true)) {
-		job_power_on_target(job);
+		job_power_on_next_or_destroy(job);
 	} else {
 		job_destroy(job);
 	}
@@ -258,7 +258,7 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
  * no such device is left, or if the node must stay off. A failed "on" also ends the job. The "on"
  * action is not retried, because a late "on" could interfere with a new fence of the same node.
  */
-static void job_power_on_target(struct job *job)
+static void job_power_on_next_or_destroy(struct job *job)
 {
 	const struct device *device;
 
@@ -268,7 +268,7 @@ static void job_power_on_target(struct job *job)
 		    !device_is_reboot_only(device)) {
 			if (job->ops->must_stay_off(job->arg, &job->req))
 				break;
-			job_run_agent(job, "on", power_on_done);
+			job_start_agent(job, "on", power_on_done);
 			return;
 		}
 	} while (job_select_next_device(job, true));
@@ -291,7 +291,7 @@ static void job_report_success_and_power_on(struct job *job)
 		return;
 	}
 	job->cur = first;
-	job_power_on_target(job);
+	job_power_on_next_or_destroy(job);
 }
 
 static void job_fence_with_current_device(struct job *job);
@@ -361,7 +361,7 @@ static void fence_action_done(void *arg, const struct agent_result *run_result)
 		if (job->cancelled)
 			job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 		else
-			job_run_agent(job, "status", on_power_status_after_fence);
+			job_start_agent(job, "status", on_power_status_after_fence);
 		return;
 	}
 	job_record_result(job, result, target_fence_action(job->target, job->cur), run_result);
@@ -382,7 +382,7 @@ static void job_fence_with_current_device(struct job *job)
 	if (current_device_is_distrusted(job))
 		skip_distrusted_device(job);
 	else
-		job_run_agent(job, target_fence_action(job->target, job->cur), fence_action_done);
+		job_start_agent(job, target_fence_action(job->target, job->cur), fence_action_done);
 }
 
 static void job_run_fence_attempt(struct watch *timer)
@@ -403,7 +403,7 @@ static void job_run_fence_attempt(struct watch *timer)
 }
 
 /* The target is not known to be off, so wait for the rest of the fence delay. */
-static void job_wait_for_rest_of_fence_delay(struct job *job)
+static void job_schedule_attempt_after_delay(struct job *job)
 {
 	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
 
@@ -422,7 +422,7 @@ static void on_power_status_during_delay(void *arg, const struct agent_result *r
 	if (job->cancelled) {
 		job_finish(job, VCS_FENCE_UNKNOWN);
 	} else if (result != VCS_FENCE_SUCCESS || current_device_is_distrusted(job)) {
-		job_wait_for_rest_of_fence_delay(job);
+		job_schedule_attempt_after_delay(job);
 	} else {
 		if (!job->reported_off)
 			job->text[0] = '\0';
@@ -440,7 +440,8 @@ static void job_query_power_during_delay(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
-	job_run_agent_with_timeout(job, "status", job->req.delay_ms, on_power_status_during_delay);
+	job_start_agent_with_timeout(job, "status", job->req.delay_ms,
+				     on_power_status_during_delay);
 }
 
 /*
@@ -490,7 +491,7 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 	return job;
 }
 
-void job_cancel(struct job *job)
+void job_request_cancel(struct job *job)
 {
 	if (job->cancelled)
 		return;

@@ -120,7 +120,7 @@ static void resume_deferred_requests(struct fenced *f)
 	if (!f->requests_deferred)
 		return;
 	f->requests_deferred = false;
-	netlink_scan_requests(f);
+	netlink_start_pending_fences(f);
 }
 
 static void fence_op_resend_result(struct watch *watch)
@@ -193,7 +193,7 @@ static int accept_fence_request(struct fenced *f, const char *cluster,
 	return ret;
 }
 
-static void count_clusters_cb(const struct vcs_message *message, void *arg)
+static void increment_cluster_count(const struct vcs_message *message, void *arg)
 {
 	(void)message;
 	++*(unsigned int *)arg;
@@ -205,7 +205,7 @@ static bool is_in_exactly_one_cluster(struct fenced *f)
 	unsigned int joined = 0;
 
 	vcs_client_begin(f->client, VCS_CMD_GET_CLUSTER);
-	return !vcs_client_dump(f->client, count_clusters_cb, &joined) && joined == 1;
+	return !vcs_client_dump(f->client, increment_cluster_count, &joined) && joined == 1;
 }
 
 struct search {
@@ -254,7 +254,7 @@ static void fence_op_cancel(struct fence_op *op)
 		return;
 	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced; killing its agent",
 		 op->req.cluster, op->req.nodeid);
-	job_cancel(op->job);
+	job_request_cancel(op->job);
 }
 
 static void on_request_cancelled(struct fenced *f, const char *cluster, uint64_t request)
@@ -313,7 +313,7 @@ static bool fence_conf_is_outdated(const struct vcs_message *message)
 	return outdated;
 }
 
-static void check_fence_conf_outdated_cb(const struct vcs_message *message, void *arg)
+static void note_if_fence_conf_outdated(const struct vcs_message *message, void *arg)
 {
 	bool *unstored = arg;
 
@@ -328,7 +328,7 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	err = vcs_client_call(f->client, check_fence_conf_outdated_cb, &unstored);
+	err = vcs_client_call(f->client, note_if_fence_conf_outdated, &unstored);
 	/*
 	 * Do not fence with an outdated fence.conf, which could power off the wrong host. Query the
 	 * nodelist before loading the file: vcsctl writes the file before marking the nodelist as
@@ -368,7 +368,7 @@ struct removal_search {
 	bool removed;
 };
 
-static void check_if_node_removed_cb(const struct vcs_message *node, void *arg)
+static void note_if_node_removed(const struct vcs_message *node, void *arg)
 {
 	struct removal_search *search = arg;
 
@@ -379,7 +379,7 @@ static void check_if_node_removed_cb(const struct vcs_message *node, void *arg)
 
 static void search_nodelist_for_removed_node(const struct vcs_message *message, void *arg)
 {
-	vcs_message_for_each(message, VCS_A_NODE, check_if_node_removed_cb, arg);
+	vcs_message_for_each(message, VCS_A_NODE, note_if_node_removed, arg);
 }
 
 /* Checks that the node may be powered on. Returns NULL if it may, or else the reason. */
@@ -456,7 +456,7 @@ static void rescan_timer_expired(struct watch *watch)
 	struct fenced *f = watch_owner(watch, struct fenced, rescan_watch);
 
 	watch_stop(watch);
-	netlink_scan_requests(f);
+	netlink_start_pending_fences(f);
 }
 
 /* Schedules a rescan after a transient error, with exponential backoff. */
@@ -542,7 +542,7 @@ static void *scan_grow_array(struct scan *scan, void *array, size_t nr, size_t s
 	return larger;
 }
 
-static void collect_cluster_cb(const struct vcs_message *message, void *arg)
+static void scan_add_cluster(const struct vcs_message *message, void *arg)
 {
 	const char *name = vcs_message_string(message, VCS_A_CLUSTER);
 	struct scan *scan = arg;
@@ -555,7 +555,7 @@ static void collect_cluster_cb(const struct vcs_message *message, void *arg)
 	snprintf(scan->clusters[scan->nr_clusters++], VCS_NAME_MAX + 1, "%s", name);
 }
 
-static void collect_fence_request_cb(const struct vcs_message *message, void *arg)
+static void scan_add_fence_request(const struct vcs_message *message, void *arg)
 {
 	struct scan *scan = arg;
 	struct request request = {
@@ -573,7 +573,8 @@ static void collect_fence_request_cb(const struct vcs_message *message, void *ar
 	scan->requests[scan->nr_requests++] = request;
 }
 
-static void scan_fence_requests(struct fenced *f, struct scan *scan, const char *cluster)
+static void start_pending_fences_in_cluster(struct fenced *f, struct scan *scan,
+					    const char *cluster)
 {
 	size_t i;
 	int ret;
@@ -581,7 +582,7 @@ static void scan_fence_requests(struct fenced *f, struct scan *scan, const char 
 	scan->nr_requests = 0;
 	vcs_client_begin(f->client, VCS_CMD_GET_FENCE);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	ret = vcs_client_dump(f->client, collect_fence_request_cb, scan);
+	ret = vcs_client_dump(f->client, scan_add_fence_request, scan);
 	if (ret && ret != -ENOENT) {
 		log_text(LOG_ERR, "%s: cannot list the fence requests: %s", cluster,
 			 vcs_client_error(f->client)->text);
@@ -592,7 +593,7 @@ static void scan_fence_requests(struct fenced *f, struct scan *scan, const char 
 					     scan->requests[i].nodeid);
 }
 
-void netlink_scan_requests(struct fenced *f)
+void netlink_start_pending_fences(struct fenced *f)
 {
 	struct scan scan = { 0 };
 	size_t i;
@@ -600,13 +601,13 @@ void netlink_scan_requests(struct fenced *f)
 	if (!f->client)
 		return;
 	vcs_client_begin(f->client, VCS_CMD_GET_CLUSTER);
-	if (vcs_client_dump(f->client, collect_cluster_cb, &scan)) {
+	if (vcs_client_dump(f->client, scan_add_cluster, &scan)) {
 		log_text(LOG_ERR, "cannot list the clusters: %s",
 			 vcs_client_error(f->client)->text);
 		schedule_rescan(f);
 	}
 	for (i = 0; i < scan.nr_clusters; i++)
-		scan_fence_requests(f, &scan, scan.clusters[i]);
+		start_pending_fences_in_cluster(f, &scan, scan.clusters[i]);
 	if (scan.no_memory) {
 		log_text(LOG_ERR, "out of memory while listing fence requests");
 		schedule_rescan(f);
@@ -624,11 +625,11 @@ void netlink_dispatch(struct fenced *f)
 	if (ret == -ENOBUFS) {
 		log_text(LOG_WARNING, "netlink overrun; rescanning fence requests");
 		cancel_stale_fence_ops(f);
-		netlink_scan_requests(f);
+		netlink_start_pending_fences(f);
 	}
 }
 
-static void on_events_readable(struct watch *watch)
+static void dispatch_fence_events(struct watch *watch)
 {
 	netlink_dispatch(watch_owner(watch, struct fenced, events_watch));
 }
@@ -688,9 +689,9 @@ static int connect_to_kernel(struct fenced *f)
 		log_text(ret == -ENOPROTOOPT ? LOG_INFO : LOG_ERR, "%s", e.text);
 		return ret == -ENOPROTOOPT ? 0 : -1;
 	}
-	loop_watch(f->loop, &f->events_watch, vcs_client_fd(f->client), on_events_readable);
+	loop_watch(f->loop, &f->events_watch, vcs_client_fd(f->client), dispatch_fence_events);
 	log_text(LOG_INFO, "listening for fence requests");
-	netlink_scan_requests(f);
+	netlink_start_pending_fences(f);
 	return 0;
 }
 
@@ -738,5 +739,5 @@ void fenced_reload(struct fenced *f)
 		fenced_log_config_warnings(f);
 	}
 	/* Rescan the fence requests, because fence.conf may now list more clusters. */
-	netlink_scan_requests(f);
+	netlink_start_pending_fences(f);
 }

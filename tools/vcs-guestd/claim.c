@@ -81,7 +81,7 @@ int direct_io_group_fd(void)
  *
  * @keep: stay in the group regardless, because a guest may already be using direct I/O.
  */
-static void direct_io_group_join(struct node *node, const char *cluster, bool keep)
+static void direct_io_group_join_or_leave(struct node *node, const char *cluster, bool keep)
 {
 	bool was_member = claim.is_member;
 	int err;
@@ -110,7 +110,8 @@ void direct_io_group_update(struct node *node, const char *cluster)
 	node->self.direct_io_granted &= claim.is_member;
 	/* Once granted, direct I/O stays safe: nodes without the DLM fix can no longer mount. */
 	if (need != DIRECT_IO_UNUSED && !node->self.direct_io_granted)
-		direct_io_group_join(node, cluster, need == DIRECT_IO_IN_USE || may_be_in_use);
+		direct_io_group_join_or_leave(node, cluster,
+					      need == DIRECT_IO_IN_USE || may_be_in_use);
 
 	if (!*node->direct_io_error)
 		node->direct_io_error_ms = 0;

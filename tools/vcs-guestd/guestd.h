@@ -57,7 +57,7 @@ void threads_post_event(const struct event *event);
 /* Records the addresses of the hosts, for migrations. */
 void workers_set_members(const struct vcs_change *change);
 /* Runs a copy of the job @ctx in a new thread. Fills in the address of a migration target. */
-bool workers_queue_job(const struct job_context *ctx);
+bool workers_start_job(const struct job_context *ctx);
 
 /* events.c: monitors libvirt in a thread. */
 

@@ -56,7 +56,7 @@ struct search {
 };
 
 /* Replaces @path with its backing file's path. Returns false if @path is not a qcow2 overlay. */
-static bool qcow2_get_backing_path(char *path)
+static bool qcow2_follow_backing_file(char *path)
 {
 	char name[QCOW2_NAME_MAX + 1] = "", *slash = strrchr(path, '/');
 	struct qcow2_header header;
@@ -107,7 +107,7 @@ static bool backing_chain_next(struct chain *chain)
 	    !xml_find_node(chain->element, "(driver | format)[@type = 'qcow2']", 0))
 		return false;
 	chain->element = NULL;
-	return qcow2_get_backing_path(chain->path);
+	return qcow2_follow_backing_file(chain->path);
 }
 
 static bool backing_chain_check_on_gfs2(const struct shared_mounts *shared, xmlNode *disk,

@@ -62,7 +62,7 @@ static bool queue_job(struct node *node, const struct job *job)
 
 	(void)node;
 	ctx.job = *job;
-	return workers_queue_job(&ctx);
+	return workers_start_job(&ctx);
 }
 
 static const struct node_ops node_ops = {
@@ -75,7 +75,7 @@ static const struct node_ops node_ops = {
 
 static void on_group_stop(struct vcs_listener *listener, void *node)
 {
-	node_recovery_stop(node);
+	node_stop_for_recovery(node);
 	vcs_listener_stopped(listener);
 }
 
@@ -167,7 +167,7 @@ static void report_recovery_done(void)
 		done_seq = 0;
 }
 
-static void read_pending_signals(int fd)
+static void handle_pending_signals(int fd)
 {
 	struct signalfd_siginfo info;
 
@@ -176,7 +176,7 @@ static void read_pending_signals(int fd)
 		if (info.ssi_signo == SIGINT)
 			_exit(EXIT_RESTART);
 		if (info.ssi_signo == SIGTERM)
-			node_drain(&node, true);
+			node_start_drain(&node, true);
 	}
 }
 
@@ -253,7 +253,7 @@ static int main_loop(struct pollfd *fds)
 		fds[FD_CLAIM].fd = direct_io_group_fd();
 		poll(fds, FD_COUNT, wait_ms);
 		if (fds[FD_SIGNALS].revents)
-			read_pending_signals(fds[FD_SIGNALS].fd);
+			handle_pending_signals(fds[FD_SIGNALS].fd);
 		if (!dispatch_listener_events())
 			return 1;
 		if (fds[FD_EVENTS].revents)

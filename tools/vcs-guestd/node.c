@@ -254,7 +254,7 @@ static void update_local_guest_states(struct node *node, bool log_changes)
 	}
 }
 
-void node_recovery_stop(struct node *node)
+void node_stop_for_recovery(struct node *node)
 {
 	node->is_stopped = true;
 	node->recovery.number = 0;
@@ -449,7 +449,7 @@ void node_set_libvirt_error(struct node *node, const char *error)
 		node->locals[i].status.failed &= ~JOB_BIT(JOB_QUERY);
 }
 
-void node_rescan_now(struct node *node)
+void node_request_rescan(struct node *node)
 {
 	node->is_ready = true;
 	node->next_scan_ms = 0;
@@ -661,7 +661,7 @@ bool node_guest_states_are_known(const struct node *node)
 
 /* Draining */
 
-void node_drain(struct node *node, bool forced)
+void node_start_drain(struct node *node, bool forced)
 {
 	uint32_t i;
 
@@ -669,7 +669,7 @@ void node_drain(struct node *node, bool forced)
 	node->self.forced |= forced;
 	for (i = 0; i < node->list.nr_guests; i++)
 		node->locals[i].status.migration_failed = 0;
-	node_rescan_now(node);
+	node_request_rescan(node);
 }
 
 static bool guest_delays_drain(const struct node *node, const struct guest *guest)

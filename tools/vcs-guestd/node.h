@@ -138,7 +138,7 @@ void node_init(struct node *node, const struct node_ops *ops, uint64_t tag, uint
 int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time);
 
 /* Handlers for the stop, start and finish phases of a recovery of the vcs-guestd group. */
-void node_recovery_stop(struct node *node);
+void node_stop_for_recovery(struct node *node);
 void node_recovery_start(struct node *node, const struct vcs_change *change);
 void node_recovery_finish(struct node *node);
 /* Applies a group message. Returns false if the message is malformed. */
@@ -155,13 +155,13 @@ void node_invalidate_domain_info(struct node *node, const char *name);
 void node_set_qemu_terminated(struct node *node, const char *name, bool terminated);
 void node_set_libvirt_error(struct node *node, const char *error);
 /* Triggers a scan for guest files, and ends the startup wait for other hosts. */
-void node_rescan_now(struct node *node);
+void node_request_rescan(struct node *node);
 
 /*
  * Starts a drain, or retries the failed migrations of a drain in progress. With @forced, the drain
  * shuts down the guests that cannot migrate.
  */
-void node_drain(struct node *node, bool forced);
+void node_start_drain(struct node *node, bool forced);
 /*
  * Returns NULL if the drain is complete. Otherwise, returns the name of a guest that the drain is
  * waiting for, or "" if the drain is waiting for something else.

@@ -259,7 +259,7 @@ int server_open(void)
 }
 
 /* Sends @object and closes @client. The socket buffer is enlarged so that the reply fits. */
-static void send_reply(int client, json_t *object)
+static void send_reply_and_close(int client, json_t *object)
 {
 	char *text = json_dumps(object, JSON_COMPACT);
 	int len = text ? strlen(text) : 0, bufsize = len + (64 << 10);
@@ -273,19 +273,21 @@ static void send_reply(int client, json_t *object)
 
 static void send_error(int client, const char *text)
 {
-	send_reply(client, json_pack("{s:s, s:s*}", "error", text, "cluster", cluster));
+	send_reply_and_close(client, json_pack("{s:s, s:s*}", "error", text, "cluster", cluster));
 }
 
 void server_reply(struct node *node, int id, enum reply_code code, const char *text)
 {
 	if (code == REPLY_OK)
-		send_reply(id, json_object());
+		send_reply_and_close(id, json_object());
 	else if (code == REPLY_ERROR)
 		send_error(id, text);
 	else
-		send_reply(id, json_pack("{s:b, s:s}", "unknown", true, "error", node->has_list ?
-					 "no such guest is listed in the cluster" :
-					 "vcs-guestd has not received the guest list yet"));
+		send_reply_and_close(id,
+				     json_pack("{s:b, s:s}", "unknown", true, "error",
+					       node->has_list ?
+					       "no such guest is listed in the cluster" :
+					       "vcs-guestd has not received the guest list yet"));
 }
 
 /* Returns the names of the guests that cannot migrate and need permission to be shut down. */
@@ -318,7 +320,7 @@ static void reply_with_guest_list(const struct node *node, const struct job_cont
 	json_object_set_new(all, "drain_blocked", guests_blocking_drain_json(node));
 	json_object_set_new(all, "load_error", json_string(node->scan.load_error));
 	json_object_set_new(all, "unlisted_guests", sanitized_json(node->scan.unlisted));
-	send_reply(ctx->client, all);
+	send_reply_and_close(ctx->client, all);
 }
 
 static void start_add_guest_job(struct node *node, struct job_context ctx, const char *name,
@@ -344,7 +346,7 @@ static void start_add_guest_job(struct node *node, struct job_context ctx, const
 		send_error(ctx.client, "the guest is already listed in the cluster");
 	else if (nr == GUESTS_MAX)
 		send_error(ctx.client, "the guest list is full");
-	else if (!workers_queue_job(&ctx))
+	else if (!workers_start_job(&ctx))
 		send_error(ctx.client, "out of memory");
 }
 
@@ -355,7 +357,7 @@ void server_reply_with_job_result(struct node *node, const struct job_context *c
 		return;
 	}
 	if (ctx->job.kind == JOB_ADD)
-		node_rescan_now(node);
+		node_request_rescan(node);
 	reply_with_guest_list(node, ctx);
 }
 
@@ -371,7 +373,7 @@ static uint32_t predict_drain_target(const struct node *node, const struct guest
 	return moved->reserved ? moved->host : 0;
 }
 
-static void queue_migration_check(struct node *node, struct job_context ctx,
+static void start_migration_check(struct node *node, struct job_context ctx,
 				  const struct guest *guest)
 {
 	ctx.job = (struct job){
@@ -384,7 +386,7 @@ static void queue_migration_check(struct node *node, struct job_context ctx,
 		reply_with_guest_list(node, &ctx);
 	else if (guest->state == GUEST_RUNNING && !ctx.job.target)
 		send_error(ctx.client, "no other host has enough free memory");
-	else if (!workers_queue_job(&ctx))
+	else if (!workers_start_job(&ctx))
 		send_error(ctx.client, "out of memory");
 }
 
@@ -408,7 +410,7 @@ static void dispatch_client_request(struct node *node, struct job_context ctx,
 	if (!strcmp(command, "list")) {
 		reply_with_guest_list(node, &ctx);
 	} else if (!strcmp(command, "drain") || !strcmp(command, "force-drain")) {
-		node_drain(node, *command == 'f');
+		node_start_drain(node, *command == 'f');
 		reply_with_guest_list(node, &ctx);
 	} else if (!guest_name_is_valid(name)) {
 		send_error(client,
@@ -422,13 +424,13 @@ static void dispatch_client_request(struct node *node, struct job_context ctx,
 	} else if (!strcmp(command, "prefer")) {
 		request_submit(node, client, GMSG_PREFER, name, prefer, false);
 	} else if (!strcmp(command, "start") && guest_start_is_cold_boot(node, guest)) {
-		send_reply(client, json_pack("{s:b}", "needs_check", true));
+		send_reply_and_close(client, json_pack("{s:b}", "needs_check", true));
 	} else if (!strcmp(command, "start") || !strcmp(command, "start-checked")) {
 		request_submit(node, client, GMSG_START, name, 0,
 			       vcs_json_true(request, "direct_io"));
 	} else if (!strcmp(command, "check-migration")) {
 		if (guest)
-			queue_migration_check(node, ctx, guest);
+			start_migration_check(node, ctx, guest);
 		else
 			server_reply(node, client, REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "allow-shutdown")) {

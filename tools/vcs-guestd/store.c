@@ -43,7 +43,7 @@ int store_find_guest_file(const struct shared_mounts *shared, const char *name, 
 	return found ?: io_error;
 }
 
-static bool guest_file_is_duplicate(int found, const char *path, char *error)
+static bool reject_duplicate_guest_file(int found, const char *path, char *error)
 {
 	return found > 1 &&
 	       !set_error(error,
@@ -193,7 +193,7 @@ char *store_read_guest_file(const struct shared_mounts *shared, const char *name
 			  ": check that its filesystem is mounted", name);
 		return NULL;
 	}
-	if (guest_file_is_duplicate(found, path, error))
+	if (reject_duplicate_guest_file(found, path, error))
 		return NULL;
 	text = read_trusted_file(path);
 	if (!text)
@@ -283,7 +283,7 @@ bool store_get_directory(const struct shared_mounts *shared, const char *root, c
 		return set_error(error,
 				 "the guest is already managed by the cluster; its definition is %s",
 				 directory);
-	if (guest_file_is_duplicate(found, directory, error))
+	if (reject_duplicate_guest_file(found, directory, error))
 		return false;
 	if (found)
 		*strrchr(directory, '/') = '\0';

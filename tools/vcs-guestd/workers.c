@@ -82,7 +82,7 @@ static void *worker_main(void *ctx)
 	return NULL;
 }
 
-bool workers_queue_job(const struct job_context *ctx)
+bool workers_start_job(const struct job_context *ctx)
 {
 	struct job_context *copy = malloc(sizeof(*copy));
 

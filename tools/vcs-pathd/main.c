@@ -229,7 +229,7 @@ static int update_all_disks(void)
  * path to be kept out of multipath. udev notifies multipathd of the path only after this function
  * has returned.
  */
-static void wait_for_key_on_new_path(const char *number)
+static void wait_for_key_or_exclude_path(const char *number)
 {
 	uint64_t deadline = now_ms() + UDEV_WAIT_MS;
 	char link[PATH_MAX], directory[PATH_MAX];
@@ -280,7 +280,7 @@ int main(int argc, char **argv)
 		errx(1, "another vcs-pathd is running");
 	daemon_init("vcs-pathd", foreground || udev_device);
 	if (udev_device) {
-		wait_for_key_on_new_path(udev_device);
+		wait_for_key_or_exclude_path(udev_device);
 		return 0;
 	}
 	daemon_protect_from_starvation();

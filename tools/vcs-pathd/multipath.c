@@ -30,7 +30,7 @@
  * any indentation. If there is such a line, copy the word after @prefix to @rest and return true.
  */
 __attribute__((format(printf, 3, 4)))
-static bool multipathd_query(const char *prefix, char rest[LINE_SIZE], const char *format, ...)
+static bool multipathd_command(const char *prefix, char rest[LINE_SIZE], const char *format, ...)
 {
 	char arguments[LINE_SIZE], command[2 * LINE_SIZE], line[LINE_SIZE];
 	size_t len = strlen(prefix);
@@ -62,7 +62,7 @@ const char *multipath_check_settings(const char *map)
 	char prefix[PATH_NAME_SIZE + 1], value[LINE_SIZE];
 
 	snprintf(prefix, sizeof(prefix), "%s:", map);
-	if (!multipathd_query(prefix, value, "show maps raw format %%d:%%Q"))
+	if (!multipathd_command(prefix, value, "show maps raw format %%d:%%Q"))
 		return "multipathd is not monitoring this disk; start multipathd";
 	/* Without queueing, an array stall would fail I/O and make GFS2 withdraw on all nodes. */
 	if (strcmp(value, "on"))
@@ -71,7 +71,7 @@ const char *multipath_check_settings(const char *map)
 	 * With a reservation_key, multipathd would register that key on each path that comes back,
 	 * even after this node has been fenced.
 	 */
-	if (!multipathd_query("", value, "getprkey map %s", map) || !strcmp(value, "fail") ||
+	if (!multipathd_command("", value, "getprkey map %s", map) || !strcmp(value, "fail") ||
 	    !strcmp(value, "timeout"))
 		return "multipathd does not answer \"getprkey\"; see journalctl -u multipathd";
 	if (strcmp(value, "none"))
@@ -80,11 +80,11 @@ const char *multipath_check_settings(const char *map)
 	 * flush_on_last_del would disable queueing once this daemon has removed all paths. Use the
 	 * last value in the output, because later sections take precedence.
 	 */
-	if (multipathd_query("flush_on_last_del \"", value, "show config local") &&
+	if (multipathd_command("flush_on_last_del \"", value, "show config local") &&
 	    (!strcmp(value, "yes") || !strcmp(value, "always")))
 		return "set \"flush_on_last_del no\" in /etc/multipath.conf";
 	/* Without queue_without_daemon, a restart of multipathd fails all queued writes. */
-	if (multipathd_query("queue_without_daemon \"", value, "show config local") &&
+	if (multipathd_command("queue_without_daemon \"", value, "show config local") &&
 	    !strcmp(value, "no"))
 		return "set \"queue_without_daemon yes\" in /etc/multipath.conf";
 	return NULL;
@@ -124,9 +124,9 @@ bool multipath_exclude_path(const struct path *path)
 	 * to add the path to a map at each reload.
 	 */
 	snprintf(prefix, sizeof(prefix), "%s:", path->name);
-	if (multipathd_query(prefix, rest, "show paths raw format %%d:")) {
+	if (multipathd_command(prefix, rest, "show paths raw format %%d:")) {
 		multipath_mark_path_excluded(path);
-		if (multipathd_query("ok", rest, "del path %s", path->name))
+		if (multipathd_command("ok", rest, "del path %s", path->name))
 			log_text(LOG_WARNING,
 				 "%s: removed from multipath until the path has a reservation key",
 				 path->name);
@@ -148,7 +148,7 @@ static bool add_to_multipath(const struct path *path)
 
 	if (access(MULTIPATHD, F_OK))
 		return true;
-	multipathd_query("", reply, "add path %s", path->name);
+	multipathd_command("", reply, "add path %s", path->name);
 	return !strcmp(reply, "ok") || !strcmp(reply, "blacklisted");
 }
 

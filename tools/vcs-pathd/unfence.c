@@ -261,7 +261,7 @@ static bool own_key_can_be_preempted(const struct attempt *attempt)
  * Check that this node's key is registered on this path. An interrupted attempt to unfence may
  * continue only on the path on which that attempt registered the key (reserve.rst, R5).
  */
-static bool check_path_has_key(struct attempt *attempt)
+static bool reregister_existing_key(struct attempt *attempt)
 {
 	uint64_t key = attempt->disk->key;
 	int err = attempt->transport->register_key(attempt->fd, key, key);
@@ -279,7 +279,7 @@ static bool check_path_has_key(struct attempt *attempt)
  * Test for PREEMPT AND ABORT by preempting a key that no node can have. A disk that implements the
  * command reports a reservation conflict (reserve.rst, R2).
  */
-static bool check_preempt_supported(struct attempt *attempt)
+static bool probe_preempt_support(struct attempt *attempt)
 {
 	uint64_t key = attempt->disk->key;
 	int err = attempt->transport->preempt(attempt->fd, key, key & ~VCS_RESERVE_KEY_CLUSTER);
@@ -336,7 +336,7 @@ static bool send_reserve_command(struct attempt *attempt)
 static bool take_reservation(struct attempt *attempt)
 {
 	if (!read_keys(attempt) || !check_all_key_owners(attempt) ||
-	    !check_preempt_supported(attempt) || !send_reserve_command(attempt))
+	    !probe_preempt_support(attempt) || !send_reserve_command(attempt))
 		return false;
 	/*
 	 * Repeat RESERVE after preempting stale keys, to verify that this path still has access. An
@@ -355,7 +355,7 @@ static void unfence_through_path(struct attempt *attempt, int device, bool is_fi
 	    !wait_for_majority_confirmation(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
 		return;
 	attempt->key_is_new = false;
-	has_key = own_key_can_be_preempted(attempt) ? check_path_has_key(attempt) :
+	has_key = own_key_can_be_preempted(attempt) ? reregister_existing_key(attempt) :
 						      register_key(attempt);
 	if (has_key && take_reservation(attempt) &&
 	    wait_for_majority_confirmation(attempt, device, VCS_RESERVE_END_UNFENCE)) {

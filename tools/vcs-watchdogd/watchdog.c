@@ -73,7 +73,7 @@ static const char *watchdog_configure(int fd, bool is_ipmi)
  * Open and configure the watchdog device @path. Returns its descriptor, or -1. @settings is the
  * sysfs directory that contains the driver's "nowayout" attribute.
  */
-static int watchdog_try_open(const char *path, const char *settings, const char **problem)
+static int watchdog_try_start(const char *path, const char *settings, const char **problem)
 {
 	char nowayout[8], running[32] = "";
 	int fd;
@@ -119,7 +119,7 @@ int watchdog_start(const char **problem)
 	for (int i = 0; fd < 0 && i < WATCHDOGS_MAX; i++) {
 		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
 		snprintf(settings, sizeof(settings), "/sys/class/watchdog/watchdog%d", i);
-		fd = watchdog_try_open(path, settings, problem);
+		fd = watchdog_try_start(path, settings, problem);
 	}
 	/*
 	 * Fall back to ipmi_watchdog, unless watchdog0 exists. If watchdog0 exists, /dev/watchdog
@@ -130,7 +130,7 @@ int watchdog_start(const char **problem)
 	    !file_read_line(action, sizeof(action), IPMI_PARAMETERS "/action"))
 		return fd;
 	if (strcmp(action, "none"))
-		return watchdog_try_open("/dev/watchdog", IPMI_PARAMETERS, problem);
+		return watchdog_try_start("/dev/watchdog", IPMI_PARAMETERS, problem);
 	*problem = "ipmi_watchdog has action=none; set action=reset";
 	return -1;
 }

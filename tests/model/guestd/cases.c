@@ -614,7 +614,7 @@ static void drain_shuts_down_guest_only_if_allowed(uint64_t seed)
 	other = world_add_guest(NODE(1), 1, 0);
 	other->cannot_start = ~0;
 	world_run(5000);
-	node_drain(NODE(1)->node, false);
+	node_start_drain(NODE(1)->node, false);
 	world_run(200000);
 	expect(host_running_vm(allowed) == NODE(1) && host_running_vm(other) == NODE(1));
 	node_local_guest(NODE(1)->node, guest_lookup(&NODE(1)->node->list, allowed->name))
@@ -623,7 +623,7 @@ static void drain_shuts_down_guest_only_if_allowed(uint64_t seed)
 	expect(!host_running_vm(allowed) && host_running_vm(other) == NODE(1));
 	/* A repeated drain tries the migration again. */
 	other->cannot_start = 0;
-	node_drain(NODE(1)->node, false);
+	node_start_drain(NODE(1)->node, false);
 	world_run(4000);
 	expect(host_running_vm(other) && host_running_vm(other) != NODE(1) && other->boots == 1);
 }

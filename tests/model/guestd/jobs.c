@@ -7,7 +7,7 @@
 #include <string.h>
 #include "guestd.h"
 
-bool workers_queue_job(const struct job_context *ctx)
+bool workers_start_job(const struct job_context *ctx)
 {
 	struct worker *worker = world.hosts[process_current()->node->nodeid - 1].workers;
 

@@ -219,7 +219,7 @@ struct vm *world_add_guest(struct sim_host *m, uint32_t memory_mib, uint32_t pre
 	strcpy(header.name, vm->name);
 	*domain_of(m, vm) = (struct domain){ .version = 1, .qemu = QEMU_RUNNING };
 	write_guest_file(vm, &header, 1);
-	node_rescan_now(m->node);
+	node_request_rescan(m->node);
 	daemon_wake(m);
 	return vm;
 }

@@ -125,7 +125,7 @@ static void corosync_stall_or_disconnect_clears_quorum(void **state)
 	assert_false(sim_kernel(0)->quorate);
 	on_quorum_change(0, true, 0, 0, NULL);
 	for (u32 i = 0; i < STALL_BEATS; i++)
-		detect_corosync_stall(&connection);
+		report_peers_lost_if_stalled(&connection);
 	assert_false(sim_kernel(0)->quorate || connection.node->corosync_quorate);
 	on_quorum_change(0, true, 0, 0, NULL);
 	assert_false(connection.node->corosync_quorate);

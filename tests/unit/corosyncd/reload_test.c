@@ -581,7 +581,7 @@ int __wrap_fsync(int fd)
 
 static int save_nodelist_file_and_wait(struct nodelist_file *disk, const char *text)
 {
-	nodelist_file_save(disk, (const u8 *)text, strlen(text));
+	nodelist_file_start_save(disk, (const u8 *)text, strlen(text));
 	while (disk->result == -EINPROGRESS)
 		usleep(1000);
 	return disk->result;

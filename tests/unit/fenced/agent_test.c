@@ -467,7 +467,7 @@ static struct outcome fence_with_conf(const char *file, const char *script)
 	request.timeout_ms = job_timeout_ms(target);
 	current_job = job_start(loop, &request, target, &ops, &outcome);
 	if (cancel_immediately)
-		job_cancel(current_job);
+		job_request_cancel(current_job);
 	loop_run(loop);
 	assert_int_equal(outcome.calls, 1);
 	return outcome;
@@ -787,7 +787,7 @@ static void cancel_when_agent_runs(struct watch *watch)
 		return;
 	}
 	watch_stop(watch);
-	job_cancel(current_job);
+	job_request_cancel(current_job);
 	trace_append("cancelled");
 }
 

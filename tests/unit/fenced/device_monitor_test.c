@@ -40,7 +40,7 @@ static void every_power_fence_device_is_queried(void **state)
 
 	monitor.fenced = &fenced;
 	monitor.target = &target;
-	check_next_device();
+	start_next_device_check();
 	assert_ptr_equal(queried, &devices[0]);
 	query_done(NULL, &on);
 	assert_ptr_equal(queried, &devices[2]);

@@ -259,7 +259,7 @@ static void many_requests_of_many_clusters_are_all_completed(void **state)
 	}
 	for (i = 0; i < 300; i++)
 		request_add("c69", 1001 + i);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	for (i = 0; i < nr_requests; i++)
 		assert_true(requests[i].done);
 }
@@ -279,12 +279,12 @@ static void fence_fails_if_fence_conf_may_be_outdated(void **state)
 
 	user_data = "no JSON";
 	request = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
 	user_data = "{\"dropped\":1}";
 	request = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
@@ -295,7 +295,7 @@ static void fence_fails_if_fence_conf_may_be_outdated(void **state)
 	stored_version = 1;
 	user_data = "{\"dropped\":2}";
 	request = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
@@ -306,12 +306,12 @@ static void fence_fails_if_fence_conf_may_be_outdated(void **state)
 	user_data = "{\"dropped\":1,\"disk_digest\":1234}";
 	nodelists_to_fail = 1;
 	request = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
 	request = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_false(request->done);
 	unblock_agent();
 	await_fence_results(1);
@@ -340,7 +340,7 @@ static void fence_conf_is_reread_per_request(void **state)
 		write_and_reload_config("", 3);
 		write_file(conf, 0600, files[i]);
 		request = request_add("alpha", 3);
-		netlink_scan_requests(&fenced);
+		netlink_start_pending_fences(&fenced);
 		assert_true(request->done);
 		assert_int_equal(request->result, VCS_FENCE_FAILED);
 	}
@@ -356,7 +356,7 @@ static void duplicate_check_ignores_overridden_section(void **state)
 		   "[default]\nagent=/bin/true\n[node 3]\noption.ip=a\n[node 4]\noption.ip=a\n"
 		   "[node alpha/4]\noption.ip=b\n");
 	request = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_false(request->done);
 	await_fence_results(1);
 }
@@ -367,14 +367,14 @@ static void second_fence_of_a_node_waits_for_the_first(void **state)
 
 	write_and_reload_config("", 3);
 	first = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(first->accepted);
 
 	/* The first request is cancelled, but the agent for that request is still running. */
 	first->cancelled = true;
 	next = request_add("alpha", 3);
 	other = request_add("alpha", 4);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_false(next->accepted);
 	assert_true(other->done);
 
@@ -399,7 +399,7 @@ static void accept_command_includes_the_fence_timeout(void **state)
 	write_and_reload_config("", 3);
 	request = request_add("alpha", 3);
 	other = request_add("alpha", 4);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	/* Three attempts of one minute each. */
 	assert_true(request->timeout_ms > 180000);
 	assert_true(request->timeout_ms < 200000);
@@ -418,12 +418,12 @@ static void unqualified_node_section_applies_to_one_cluster(void **state)
 
 	write_and_reload_config("", 3);
 	first = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	unblock_agent();
 	await_fence_results(1);
 	assert_int_equal(first->result, VCS_FENCE_SUCCESS);
 	other = request_add("beta", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(other->done);
 	assert_int_equal(other->result, VCS_FENCE_FAILED);
 
@@ -431,7 +431,7 @@ static void unqualified_node_section_applies_to_one_cluster(void **state)
 	*fenced.cluster = '\0';
 	next = request_add("alpha", 3);
 	other = request_add("beta", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_int_equal(next->result, VCS_FENCE_FAILED);
 	assert_int_equal(other->result, VCS_FENCE_FAILED);
 }
@@ -443,7 +443,7 @@ static void excess_parallel_requests_are_deferred(void **state)
 	write_and_reload_config("parallel=1", 3);
 	first = request_add("alpha", 3);
 	next = request_add("alpha", 4);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(first->accepted);
 	assert_false(next->accepted);
 	unblock_agent();
@@ -458,7 +458,7 @@ static void failed_accept_command_is_retried(void **state)
 	write_and_reload_config("", 1);
 	request = request_add("alpha", 3);
 	accepts_to_fail = 1;
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_false(request->accepted);
 	await_fence_results(1);
 	assert_true(request->done);
@@ -471,7 +471,7 @@ static void failed_cluster_dump_is_retried(void **state)
 	write_and_reload_config("", 1);
 	request = request_add("alpha", 3);
 	dumps_to_fail = 1;
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	await_fence_results(1);
 	assert_true(request->done);
 }
@@ -485,7 +485,7 @@ static void fence_result_is_resent_after_send_error(void **state)
 	first = request_add("alpha", 3);
 	other = request_add("alpha", 4);
 	results_to_fail = 1;
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(other->accepted);
 	assert_false(other->done);
 	await_fence_results(1);
@@ -509,7 +509,7 @@ static void result_resends_are_limited(void **state)
 	request = request_add("alpha", 3);
 	request_add("alpha", 4);
 	results_to_fail = 2 * 21;
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_int_equal(fenced.nr_fence_ops, 2);
 	loop_start_timer(fenced.loop, &poll_timer, 1, stop_loop_when_idle);
 	loop_run(fenced.loop);
@@ -524,7 +524,7 @@ static void request_completes_if_ack_of_accept_is_lost(void **state)
 	write_and_reload_config("", 1);
 	request = request_add("alpha", 3);
 	acks_are_lost = true;
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(request->done);
 }
 
@@ -536,7 +536,7 @@ static void config_reload_rescans_pending_requests(void **state)
 	write_and_reload_config("clusters=alpha", 3);
 	alpha = request_add("alpha", 3);
 	beta = request_add("beta", 9);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(alpha->accepted);
 	assert_false(beta->accepted);
 
@@ -588,7 +588,7 @@ static void cancellation_kills_the_agent(void **state)
 
 	write_and_reload_config("", 3);
 	request = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	assert_true(request->accepted);
 	subscribe_events();
 
@@ -616,7 +616,7 @@ static void cancellation_is_detected_after_event_overrun(void **state)
 	write_and_reload_config("clusters=alpha beta", 3);
 	request = request_add("alpha", 3);
 	unaffected = request_add("beta", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	subscribe_events();
 	request_cancel(request, false);
 	fake_push_errno(ENOBUFS);
@@ -637,7 +637,7 @@ static void cancelled_request_is_not_retried(void **state)
 	write_blocking_agent(1);
 	write_and_reload_config("", 3);
 	request = request_add("alpha", 3);
-	netlink_scan_requests(&fenced);
+	netlink_start_pending_fences(&fenced);
 	request_cancel(request, false);
 	unblock_agent();
 	await_fence_results(1);

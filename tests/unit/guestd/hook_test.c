@@ -88,7 +88,7 @@ static const struct node_ops ops = {
 	.guest_changed = ignore_guest_change,
 };
 
-bool workers_queue_job(const struct job_context *ctx)
+bool workers_start_job(const struct job_context *ctx)
 {
 	return false;
 }
