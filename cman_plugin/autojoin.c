@@ -99,7 +99,7 @@ static int __init autojoin_check_cluster(const char *name, const char *options)
 typedef int (*join_fn)(const char *name, const char *options);
 
 /* Call @fn for each cluster in the parameter, and stop at the first error. */
-static int autojoin_for_each(join_fn fn)
+static int autojoin_walk_clusters(join_fn fn)
 {
 	char *copy, *rest, *name, *options;
 	int err = 0;
@@ -118,7 +118,7 @@ static int autojoin_for_each(join_fn fn)
 
 int __init cman_autojoin_validate_param(void)
 {
-	return autojoin_for_each(autojoin_check_cluster);
+	return autojoin_walk_clusters(autojoin_check_cluster);
 }
 
 static int autojoin_join_cluster(const char *name, const char *options)
@@ -135,7 +135,7 @@ static int autojoin_join_cluster(const char *name, const char *options)
 
 static void autojoin_workfn(struct work_struct *work)
 {
-	autojoin_for_each(autojoin_join_cluster);
+	autojoin_walk_clusters(autojoin_join_cluster);
 }
 
 static DECLARE_WORK(autojoin_work, autojoin_workfn);

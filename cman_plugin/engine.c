@@ -87,7 +87,7 @@ static void engine_run_state_machine_locked(struct cman_engine *engine, struct c
 	for (action = actions->list; action < actions->list + actions->nr;
 	     action++) {
 		if (action->type == CMAN_ACT_SEND)
-			cman_tx_message_locked(engine, action);
+			cman_tx_queue_message_locked(engine, action);
 		else if (action->type == CMAN_ACT_LOG)
 			queue_log_locked(engine, action);
 		else if (action->type == CMAN_ACT_STORE_NODELIST)
@@ -96,7 +96,7 @@ static void engine_run_state_machine_locked(struct cman_engine *engine, struct c
 			queue_action_locked(engine, action);
 	}
 	if (event->type == CMAN_EV_TICK) {
-		cman_tx_removal_notices_locked(engine);
+		cman_tx_queue_removal_notices_locked(engine);
 		cman_links_tick_locked(engine, queue_log_locked);
 	}
 	if (!kfifo_is_empty(&engine->queue) || engine->broken)
@@ -176,8 +176,8 @@ int cman_engine_confirm_powered_off(struct cman_engine *engine, u32 nodeid)
  * vcs_nodelist_ops.set.
  * @force: change the nodelist even without a majority
  */
-int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist,
-			     bool force)
+int cman_engine_request_reconfig(struct cman_engine *engine, const struct vcs_nodelist *nodelist,
+				 bool force)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_RECONFIG,
@@ -298,13 +298,13 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		cman_keys_switch_tx_key(&engine->keys);
 	if (type == CMAN_CTL_PROBE || type == CMAN_CTL_PROBE_REPLY)
 		return cman_remote_recv_probe_locked(engine, packet);
-	switch (cman_replay_check(&remote->replay, &packet->outer, type, cman_now_ms(),
-				  cman_max_packet_delay_ms(engine))) {
+	switch (cman_replay_check_and_update(&remote->replay, &packet->outer, type, cman_now_ms(),
+					     cman_max_packet_delay_ms(engine))) {
 	case CMAN_REPLAY_ACCEPT:
 		cman_links_mark_rx_locked(remote, packet->from);
 		break;
 	case CMAN_REPLAY_PROBE:
-		cman_remote_send_probe_locked(engine, packet);
+		cman_remote_queue_probes_locked(engine, packet);
 		return CMAN_DROP_REPLAY;
 	default:
 		if (cman_remote_nr_links(remote) == 1 ||
@@ -328,7 +328,7 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		return CMAN_DROP_NONE;
 	engine_run_state_machine_locked(engine, &event);
 	if (type == CMAN_MSG_HELLO && (outside || !(engine->sm->all & cman_bit(packet->index))))
-		cman_tx_hello_reply_locked(engine, packet);
+		cman_tx_queue_hello_reply_locked(engine, packet);
 	return engine->actions->drop;
 }
 
@@ -401,7 +401,7 @@ static enum cman_drop receive_removal_notice(struct cman_engine *engine,
 		drop = engine->actions->drop;
 	}
 	if (!drop)
-		cman_tx_hello_reply_locked(engine, packet);
+		cman_tx_queue_hello_reply_locked(engine, packet);
 	spin_unlock(&engine->lock);
 	cman_tx_flush(engine);
 	if (!drop && !had_notice)

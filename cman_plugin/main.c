@@ -500,7 +500,7 @@ static void cman_op_get_nodelist(struct vcs_cluster *cluster, struct vcs_nodelis
 static int cman_op_set_nodelist(struct vcs_cluster *cluster, const struct vcs_nodelist *nodelist,
 				bool force)
 {
-	return cman_engine_set_nodelist(vcs_provider_data(cluster), nodelist, force);
+	return cman_engine_request_reconfig(vcs_provider_data(cluster), nodelist, force);
 }
 
 static int cman_op_nodelist_stored(struct vcs_cluster *cluster, u64 config_version)

@@ -87,9 +87,9 @@ static bool mismatch_is_expired(const struct cman_mismatch_entry *entry, u64 now
  * Return the log entry that matches @key. If there is none, return an expired or unused entry among
  * the first @limit entries, or NULL if those are all in use.
  */
-static struct cman_mismatch_entry *mismatch_find_or_alloc(struct cman_mismatch_log *log,
-							  const struct cman_mismatch_entry *key,
-							  u32 limit)
+static struct cman_mismatch_entry *mismatch_find_or_recycle(struct cman_mismatch_log *log,
+							    const struct cman_mismatch_entry *key,
+							    u32 limit)
 {
 	struct cman_mismatch_entry *entry, *free = NULL;
 	u32 i;
@@ -122,8 +122,9 @@ static void mismatch_format(const struct cman_mismatch_entry *entry, u32 nodeid,
  *
  * Returns true if the sender should be notified of the mismatch now.
  */
-static bool record_mismatch(struct cman_engine *engine, enum cman_mismatch type, bool remote,
-			    const struct cman_packet *packet, u32 nodeid, u32 limit)
+static bool record_and_log_mismatch(struct cman_engine *engine, enum cman_mismatch type,
+				    bool remote, const struct cman_packet *packet, u32 nodeid,
+				    u32 limit)
 {
 	struct cman_mismatch_entry seen = {
 		.type = type,
@@ -138,7 +139,7 @@ static bool record_mismatch(struct cman_engine *engine, enum cman_mismatch type,
 
 	seen.addr.in.sin_port = 0;
 	spin_lock(&engine->mismatches.lock);
-	entry = mismatch_find_or_alloc(&engine->mismatches, &seen, limit);
+	entry = mismatch_find_or_recycle(&engine->mismatches, &seen, limit);
 	if (entry) {
 		is_new = !mismatch_equal(entry, &seen) || mismatch_is_expired(entry, seen.seen_ms);
 		notify = is_new ||
@@ -221,8 +222,8 @@ void cman_report_mismatch(struct cman_engine *engine, enum cman_mismatch type,
 	 */
 	if (type == CMAN_MISMATCH_REMOVED && peer != packet->outer.nodeid)
 		type = CMAN_MISMATCH_KEY;
-	if (!record_mismatch(engine, type, false, packet,
-			     packet->authentic ? packet->outer.nodeid : peer, limit) ||
+	if (!record_and_log_mismatch(engine, type, false, packet,
+				     packet->authentic ? packet->outer.nodeid : peer, limit) ||
 	    (packet->outer.flags & CMAN_OUTER_MISMATCH))
 		return;
 	/* Do not notify a node that gets our heartbeats and can detect the mismatch itself. */
@@ -230,7 +231,7 @@ void cman_report_mismatch(struct cman_engine *engine, enum cman_mismatch type,
 		return;
 	spin_lock(&engine->lock);
 	if (engine->running)
-		cman_tx_control_to_addr_locked(engine, packet->from, &ctl);
+		cman_tx_queue_ctl_to_addr_locked(engine, packet->from, &ctl);
 	spin_unlock(&engine->lock);
 	cman_tx_flush(engine);
 }
@@ -248,7 +249,7 @@ enum cman_drop cman_recv_mismatch_msg(struct cman_engine *engine,
 		return CMAN_DROP_STALE;
 	if (ctl.mismatch >= CMAN_MISMATCH_COUNT || !mismatch_texts[ctl.mismatch].remote)
 		return CMAN_DROP_RANGE;
-	record_mismatch(engine, ctl.mismatch, true, packet, packet->outer.nodeid,
-			CMAN_MISMATCHES_MAX);
+	record_and_log_mismatch(engine, ctl.mismatch, true, packet, packet->outer.nodeid,
+				CMAN_MISMATCHES_MAX);
 	return CMAN_DROP_NONE;
 }

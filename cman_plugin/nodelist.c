@@ -71,7 +71,7 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 		 */
 		if (!cman_addr_equal(&conf_addr, &remote->links[0].addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
-			cman_remote_set_addr_locked(engine, remote, &conf_addr);
+			cman_remote_set_link0_addr_locked(engine, remote, &conf_addr);
 		cman_links_apply_nodelist_locked(engine, i);
 		if (sm->all & cman_bit(i))
 			nr_paths += cman_remote_nr_links(remote);

@@ -64,17 +64,17 @@ static bool is_from_nodelist_addr(const struct cman_engine *engine,
  * Send @ctl in response to @packet. If @packet came from one of the sender's nodelist addresses,
  * send @ctl on all links to that node. Otherwise, send @ctl to @addr.
  */
-static void send_control_reply(struct cman_engine *engine, const struct cman_packet *packet,
-			       const union cman_addr *addr, const struct cman_ctl *ctl)
+static void queue_control_reply(struct cman_engine *engine, const struct cman_packet *packet,
+				const union cman_addr *addr, const struct cman_ctl *ctl)
 {
 	if (is_from_nodelist_addr(engine, packet))
-		cman_tx_control_to_node_locked(engine, packet->index, ctl);
+		cman_tx_queue_ctl_to_node_locked(engine, packet->index, ctl);
 	else
-		cman_tx_control_to_addr_locked(engine, addr, ctl);
+		cman_tx_queue_ctl_to_addr_locked(engine, addr, ctl);
 }
 
-static void probe_send(struct cman_engine *engine, const struct cman_packet *packet,
-		       const union cman_addr *addr, bool include_addr)
+static void queue_probe(struct cman_engine *engine, const struct cman_packet *packet,
+			const union cman_addr *addr, bool include_addr)
 {
 	struct cman_ctl ctl = {
 		.type = CMAN_CTL_PROBE,
@@ -88,19 +88,19 @@ static void probe_send(struct cman_engine *engine, const struct cman_packet *pac
 		return;
 	ctl.time_ms = (u32)cman_now_ms();
 	ctl.mac = compute_probe_auth_tag(engine, &ctl);
-	send_control_reply(engine, packet, addr, &ctl);
+	queue_control_reply(engine, packet, addr, &ctl);
 }
 
 /* Probe the sender of @packet, because the source address is new or @packet may be a replay. */
-void cman_remote_send_probe_locked(struct cman_engine *engine,
-				   const struct cman_packet *packet)
+void cman_remote_queue_probes_locked(struct cman_engine *engine,
+				     const struct cman_packet *packet)
 {
 	const union cman_addr *conf_addr = &engine->remotes[packet->index].links[0].addr;
 
 	if (packet->outer.nodeid != engine->config.nodeid && conf_addr->sa.sa_family)
-		probe_send(engine, packet, conf_addr, false);
+		queue_probe(engine, packet, conf_addr, false);
 	if (!is_from_nodelist_addr(engine, packet))
-		probe_send(engine, packet, packet->from, true);
+		queue_probe(engine, packet, packet->from, true);
 }
 
 /*
@@ -142,7 +142,7 @@ void cman_remote_probe_if_new_addr_locked(struct cman_engine *engine,
 	if (cman_is_secondary_link_addr(remote, packet->from))
 		return;
 	if (!cman_addr_equal(packet->from, verified ? &verified->addr : &remote->links[0].addr))
-		cman_remote_send_probe_locked(engine, packet);
+		cman_remote_queue_probes_locked(engine, packet);
 	else if (verified)
 		WRITE_ONCE(verified->path.rx_seen, true);
 }
@@ -165,8 +165,8 @@ void cman_remote_recv_duplicate_locked(struct cman_engine *engine,
  * Change the nodelist address of @remote's link 0. Packets for incarnations that have already
  * replied to a probe still go to the old address.
  */
-void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
-				 const union cman_addr *conf_addr)
+void cman_remote_set_link0_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
+				       const union cman_addr *conf_addr)
 {
 	struct cman_verified_addr *verified;
 	u32 i;
@@ -226,10 +226,10 @@ static enum cman_drop probe_recv(struct cman_engine *engine,
 	if (ratelimit_test_and_set(&engine->probe_replies, ctl->mac))
 		return CMAN_DROP_REPLAY;
 	ctl->type = CMAN_CTL_PROBE_REPLY;
-	send_control_reply(engine, packet, packet->from, ctl);
+	queue_control_reply(engine, packet, packet->from, ctl);
 	/* The probing peer has dropped our last HELLO as unverified, so resend the HELLO. */
 	if (packet->index != CMAN_NO_INDEX)
-		cman_tx_resend_hello_locked(engine, cman_bit(packet->index));
+		cman_tx_requeue_hello_locked(engine, cman_bit(packet->index));
 	return CMAN_DROP_NONE;
 }
 

@@ -29,10 +29,10 @@ struct cman_ratelimit {
 	u32 at_ms[256];
 };
 
-void cman_remote_send_probe_locked(struct cman_engine *engine,
-				   const struct cman_packet *packet);
-void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
-				 const union cman_addr *conf_addr);
+void cman_remote_queue_probes_locked(struct cman_engine *engine,
+				     const struct cman_packet *packet);
+void cman_remote_set_link0_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
+				       const union cman_addr *conf_addr);
 const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation);
 bool cman_remote_source_is_known_locked(struct cman_engine *engine,

@@ -302,8 +302,8 @@ static void queue_message_locked(struct cman_engine *engine, cman_set nodes,
 }
 
 /* Copy the message of a CMAN_ACT_SEND action to the transmit queue. */
-void cman_tx_message_locked(struct cman_engine *engine,
-			    const struct cman_action *action)
+void cman_tx_queue_message_locked(struct cman_engine *engine,
+				  const struct cman_action *action)
 {
 	const u8 *data = action->send.data;
 	size_t len = action->send.len;
@@ -318,8 +318,8 @@ void cman_tx_message_locked(struct cman_engine *engine,
 }
 
 /* Reply to @packet with our last heartbeat. Used for senders that get no regular heartbeats. */
-void cman_tx_hello_reply_locked(struct cman_engine *engine,
-				const struct cman_packet *packet)
+void cman_tx_queue_hello_reply_locked(struct cman_engine *engine,
+				      const struct cman_packet *packet)
 {
 	struct sk_buff *skb;
 
@@ -341,7 +341,7 @@ void cman_tx_hello_reply_locked(struct cman_engine *engine,
  * this node yet. Each heartbeat is resent to a node at most once, because the resent heartbeat may
  * trigger another probe.
  */
-void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
+void cman_tx_requeue_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
 	/* Do not resend an old heartbeat: a node whose timer has stalled must not appear alive. */
 	if (!engine->hello_len || cman_now_ms() - engine->hello_ms >
@@ -366,8 +366,8 @@ static struct sk_buff *new_control_packet_locked(struct cman_engine *engine,
 }
 
 /* Queue a control message (a probe, a probe reply or a mismatch report) for a single address. */
-void cman_tx_control_to_addr_locked(struct cman_engine *engine, const union cman_addr *addr,
-				    const struct cman_ctl *ctl)
+void cman_tx_queue_ctl_to_addr_locked(struct cman_engine *engine, const union cman_addr *addr,
+				      const struct cman_ctl *ctl)
 {
 	struct sk_buff *skb = new_control_packet_locked(engine, ctl);
 
@@ -379,8 +379,8 @@ void cman_tx_control_to_addr_locked(struct cman_engine *engine, const union cman
 }
 
 /* Queue a control message for all nodelist addresses of node @index. */
-void cman_tx_control_to_node_locked(struct cman_engine *engine, u32 index,
-				    const struct cman_ctl *ctl)
+void cman_tx_queue_ctl_to_node_locked(struct cman_engine *engine, u32 index,
+				      const struct cman_ctl *ctl)
 {
 	struct sk_buff *skb = new_control_packet_locked(engine, ctl);
 
@@ -395,7 +395,7 @@ void cman_tx_control_to_node_locked(struct cman_engine *engine, u32 index,
  * are repeated indefinitely, because a host may return from repair much later. The interval is
  * short enough for a starting node to receive several notices before forming a cluster.
  */
-void cman_tx_removal_notices_locked(struct cman_engine *engine)
+void cman_tx_queue_removal_notices_locked(struct cman_engine *engine)
 {
 	const struct cman_nodelist *nodes = &engine->sm->config.nodes;
 	struct sk_buff *skb;

@@ -73,7 +73,7 @@ static bool rt_task_blocks_rx(void)
 	       !softirq_count() && current->prio < MAX_RT_PRIO;
 }
 
-static enum hrtimer_restart cman_timer_fire(struct hrtimer *timer)
+static enum hrtimer_restart cman_timer_schedule_tasklet(struct hrtimer *timer)
 {
 	struct cman_cpu_timer *ct = container_of(timer, struct cman_cpu_timer, timer);
 	u64 now = ktime_get_ns(), period = READ_ONCE(timer_period_ns);
@@ -129,7 +129,7 @@ VISIBLE_IF_KUNIT void cman_ticker_run_if_due(struct cman_ticker *ticker, u64 now
 	ticker->tick(ticker, ticker_record_tick(ticker, now));
 }
 
-static void cman_timer_tasklet(struct tasklet_struct *tasklet)
+static void cman_timer_run_due_tickers(struct tasklet_struct *tasklet)
 {
 	struct cman_cpu_timer *ct = from_tasklet(ct, tasklet, tasklet);
 	struct cman_ticker *ticker;
@@ -147,8 +147,8 @@ static int cman_timer_cpu_online(unsigned int cpu)
 	struct cman_cpu_timer *ct = per_cpu_ptr(&cpu_timers, cpu);
 
 	memset(ct, 0, sizeof(*ct));
-	tasklet_setup(&ct->tasklet, cman_timer_tasklet);
-	cman_hrtimer_setup(&ct->timer, cman_timer_fire, CLOCK_MONOTONIC,
+	tasklet_setup(&ct->tasklet, cman_timer_run_due_tickers);
+	cman_hrtimer_setup(&ct->timer, cman_timer_schedule_tasklet, CLOCK_MONOTONIC,
 			   HRTIMER_MODE_ABS_PINNED_HARD);
 	hrtimer_start(&ct->timer,
 		      ktime_add_ns(ktime_get(), READ_ONCE(timer_period_ns)),

@@ -59,7 +59,7 @@ static struct reserve_disk *disk_find_locked(u64 id)
 	return disk && disk->id == id ? disk : NULL;
 }
 
-static int set_watchdog_status_locked(const struct vcs_reserve_watchdog *arg)
+static int finalize_reservation_keys_locked(const struct vcs_reserve_watchdog *arg)
 {
 	struct reserve_ctx *ctx;
 
@@ -112,7 +112,7 @@ static int path_apply_ioctl_flags_locked(struct reserve_path *path, u32 flags)
 	if (flags & VCS_RESERVE_PATH_IN_SERVICE && reserve_path_is_usable(path))
 		path->problem = NULL;
 	if (flags & VCS_RESERVE_PATH_PROBE)
-		reserve_disk_probe_locked(path->disk);
+		reserve_disk_request_probe_locked(path->disk);
 	return path->state;
 }
 
@@ -165,8 +165,8 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 	 */
 	if (vcs_fence_confirm_membership(unfence) + arg->age_ms <= reserve_now_ms())
 		return -EAGAIN;
-	return command == VCS_RESERVE_BEGIN_UNFENCE ? reserve_begin_unfence_locked(path) :
-						      reserve_end_unfence_locked(path);
+	return command == VCS_RESERVE_BEGIN_UNFENCE ? reserve_disk_begin_unfence_locked(path) :
+						      reserve_disk_end_unfence_locked(path);
 }
 
 static int set_disk_error_text_locked(const struct vcs_reserve_problem *arg)
@@ -187,7 +187,7 @@ static int dispatch_ioctl_relock(unsigned int command, union ioctl_arg *arg)
 	case VCS_RESERVE_GET_LEASE:
 		return reserve_lease_state_locked();
 	case VCS_RESERVE_SET_WATCHDOG:
-		return set_watchdog_status_locked(&arg->watchdog);
+		return finalize_reservation_keys_locked(&arg->watchdog);
 	case VCS_RESERVE_GET_DISK:
 		return ioctl_get_next_disk_locked(&arg->disk);
 	case VCS_RESERVE_ADD_PATH:

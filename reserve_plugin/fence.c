@@ -81,7 +81,7 @@ int reserve_try_preempt_relock(struct reserve_worker *worker)
 		 */
 		if (!err && fence_matches_request_id(fence, request) &&
 		    nr_preempts == fence->preempt.disks[disk].nr_preempts &&
-		    reserve_preempt_store_key(&fence->preempt, disk, key)) {
+		    reserve_preempt_advance_with_key(&fence->preempt, disk, key)) {
 			bool was_aborted = fence->preempt.disks[disk].aborted;
 
 			err = reserve_command_relock(path, preempt, ctx->key, key);
@@ -104,7 +104,7 @@ int reserve_try_preempt_relock(struct reserve_worker *worker)
 	return -ENODATA;
 }
 
-static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_fence *fence)
+static void fence_complete_as_failed_locked(struct reserve_ctx *ctx, struct reserve_fence *fence)
 {
 	for (u32 i = 0; i < VCS_DISKS_MAX; i++) {
 		if (fence->preempt.disks[i].state == RESERVE_PREEMPT_UNREAD)
@@ -125,7 +125,7 @@ static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_
  * full time again, because the victim might have renewed its lease over the network since the
  * previous request.
  */
-static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64 now)
+static void fence_try_complete_preempted_locked(struct reserve_fence *fence, u64 now)
 {
 	u64 key = reserve_preempt_get_victim_key(&fence->preempt);
 
@@ -153,13 +153,13 @@ static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fenc
 	if (now < fence->start_ms)
 		return fence->start_ms;
 	if (reserve_preempt_is_done(&fence->preempt)) {
-		fence_complete_after_preempt_locked(fence, now);
+		fence_try_complete_preempted_locked(fence, now);
 		return fence->request ? fence->preempted_ms + RESERVE_OFF_MS : 0;
 	}
 	if (reserve_preempt_has_failed(&fence->preempt) ||
 	    (!reserve_preempt_get_victim_key(&fence->preempt) &&
 	     now >= fence->start_ms + READ_KEYS_TIMEOUT_MS)) {
-		fence_report_failure_locked(ctx, fence);
+		fence_complete_as_failed_locked(ctx, fence);
 		return 0;
 	}
 	reserve_for_each_disk(disk, ctx)

@@ -18,7 +18,7 @@
  * call. If the lease renewal is late, all disks are probed. A disk that is not active, or that
  * has not answered its last probe, is probed on every call.
  */
-static void lease_probe_disks_locked(struct reserve_ctx *ctx)
+static void lease_request_probes_locked(struct reserve_ctx *ctx)
 {
 	bool all = reserve_now_ms() - ctx->disk_renewed_ms > TICK_MS + PROBE_TIMEOUT_MS;
 	struct reserve_disk *disk;
@@ -31,7 +31,7 @@ static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 	reserve_for_each_disk(disk, ctx)
 		if (all || disk->probe_pending_ms || disk == &ctx->disks[ctx->probe_index] ||
 		    !reserve_disk_is_active(disk))
-			reserve_disk_probe_locked(disk);
+			reserve_disk_request_probe_locked(disk);
 }
 
 static void lease_renew_via_majority_locked(struct reserve_ctx *ctx)
@@ -90,7 +90,7 @@ static void ctx_remove_or_retry_paths_locked(struct reserve_ctx *ctx)
 	}
 }
 
-static void lease_tick(struct work_struct *work)
+static void lease_renew_and_enforce_workfn(struct work_struct *work)
 {
 	struct reserve_ctx *ctx;
 
@@ -103,7 +103,7 @@ static void lease_tick(struct work_struct *work)
 				       "lease expired: no disk responds and no majority is reachable",
 				       "");
 		ctx_remove_or_retry_paths_locked(ctx);
-		lease_probe_disks_locked(ctx);
+		lease_request_probes_locked(ctx);
 		reserve_update_unfence_state_locked(ctx);
 	}
 	if (!list_empty(&reserve_contexts))
@@ -112,4 +112,4 @@ static void lease_tick(struct work_struct *work)
 	mutex_unlock(&reserve_lock);
 }
 
-DECLARE_DELAYED_WORK(reserve_lease_work, lease_tick);
+DECLARE_DELAYED_WORK(reserve_lease_work, lease_renew_and_enforce_workfn);

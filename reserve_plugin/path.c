@@ -73,7 +73,7 @@ void reserve_disk_kick_workers_locked(struct reserve_disk *disk)
 		reserve_path_kick_worker_locked(path);
 }
 
-void reserve_disk_probe_locked(struct reserve_disk *disk)
+void reserve_disk_request_probe_locked(struct reserve_disk *disk)
 {
 	struct reserve_path *path;
 
@@ -125,7 +125,7 @@ int reserve_read_keys_reboot_if_fenced_relock(struct reserve_worker *worker)
 	if (reserve_path_is_usable(worker->path))
 		reserve_path_set_state_locked(worker->path, VCS_RESERVE_PATH_PENDING);
 	if (reserve_disk_has_usable_path_locked(disk)) {
-		reserve_disk_probe_locked(disk);
+		reserve_disk_request_probe_locked(disk);
 		return -ENOKEY;
 	}
 	/*

@@ -38,7 +38,7 @@ const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct re
 void reserve_path_kick_worker_locked(struct reserve_path *path);
 void reserve_disk_kick_workers_locked(struct reserve_disk *disk);
 /* Probe @disk: check on every usable path that the local key is still registered. */
-void reserve_disk_probe_locked(struct reserve_disk *disk);
+void reserve_disk_request_probe_locked(struct reserve_disk *disk);
 void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_path_state state);
 bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk);
 /* Return true if another path to the same disk leads to the same target port. */

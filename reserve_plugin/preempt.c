@@ -66,7 +66,7 @@ bool reserve_preempt_needs_read_keys(const struct reserve_preempt *op, u32 index
 	return disk->state == RESERVE_PREEMPT_UNREAD || may_preempt_on_disk(op, disk);
 }
 
-bool reserve_preempt_store_key(struct reserve_preempt *op, u32 index, u64 key)
+bool reserve_preempt_advance_with_key(struct reserve_preempt *op, u32 index, u64 key)
 {
 	struct reserve_preempt_disk *disk = &op->disks[index];
 

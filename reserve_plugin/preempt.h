@@ -69,7 +69,7 @@ bool reserve_preempt_needs_read_keys(const struct reserve_preempt *op, u32 disk)
  * Record the result of READ KEYS. @key is the victim's key, or 0 if the disk lists none. If the
  * function returns true, the caller must preempt the key and then call reserve_preempt_cmd_done().
  */
-bool reserve_preempt_store_key(struct reserve_preempt *op, u32 disk, u64 key);
+bool reserve_preempt_advance_with_key(struct reserve_preempt *op, u32 disk, u64 key);
 void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 disk, bool aborted);
 bool reserve_preempt_is_done(const struct reserve_preempt *op);
 /* Return true if all disks have been read, and the victim's key is missing or ambiguous. */

@@ -44,7 +44,7 @@ static void path_set_register_sent_locked(struct reserve_path *path, bool sent)
 	path->register_sent = sent;
 }
 
-int reserve_begin_unfence_locked(struct reserve_path *path)
+int reserve_disk_begin_unfence_locked(struct reserve_path *path)
 {
 	/*
 	 * If the disk was just removed and added again, its old paths may still be about to
@@ -56,14 +56,14 @@ int reserve_begin_unfence_locked(struct reserve_path *path)
 	return 0;
 }
 
-int reserve_end_unfence_locked(struct reserve_path *path)
+int reserve_disk_end_unfence_locked(struct reserve_path *path)
 {
 	if (!path->register_sent)
 		return -EINVAL;
 	path->disk->unfenced = true;
 	path_set_register_sent_locked(path, false);
 	reserve_path_set_state_locked(path, VCS_RESERVE_PATH_USABLE);
-	reserve_disk_probe_locked(path->disk);
+	reserve_disk_request_probe_locked(path->disk);
 	return 0;
 }
 
@@ -171,7 +171,7 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 		if (err)
 			return err;
 		path->key_seen_ns = ktime_get_boottime_ns();
-		reserve_disk_probe_locked(path->disk);
+		reserve_disk_request_probe_locked(path->disk);
 	}
 	if (!key_is_verified_locked(path)) {
 		if (ktime_get_boottime_ns() - path->key_seen_ns > VERIFY_NS)

@@ -12,8 +12,8 @@ extern struct class_interface reserve_scsi_interface;
  * Handle the ioctls VCS_RESERVE_BEGIN_UNFENCE and VCS_RESERVE_END_UNFENCE. Call only while the
  * path's disk is not yet unfenced.
  */
-int reserve_begin_unfence_locked(struct reserve_path *path);
-int reserve_end_unfence_locked(struct reserve_path *path);
+int reserve_disk_begin_unfence_locked(struct reserve_path *path);
+int reserve_disk_end_unfence_locked(struct reserve_path *path);
 /*
  * Register and verify the local key on a path that is not usable yet. Returns 0 once the path is
  * usable, -ENODATA if there is nothing to do now, or another errno.

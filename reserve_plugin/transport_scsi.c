@@ -142,8 +142,8 @@ static int scsi_path_verify_wwid(struct block_device *bdev, const char *id,
  * Test the registration with RESERVE, which succeeds only on a registered path. READ KEYS would not
  * show which path a key belongs to.
  */
-static int scsi_path_test_registration(struct block_device *bdev, u64 key,
-				       struct reserve_keys *keys)
+static int scsi_path_reserve(struct block_device *bdev, u64 key,
+			     struct reserve_keys *keys)
 {
 	return scsi_send_pr_out(bdev, RESERVE_ACTION, WRITE_EXCLUSIVE_ALL, key, 0, 0);
 }
@@ -166,7 +166,7 @@ static int scsi_path_test_unit_ready(struct block_device *bdev)
  */
 static int scsi_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 {
-	return scsi_path_test_registration(bdev, key, NULL) ?:
+	return scsi_path_reserve(bdev, key, NULL) ?:
 	       scsi_send_pr_out(bdev, PREEMPT_AND_ABORT, WRITE_EXCLUSIVE_ALL, key, victim, 0);
 }
 
@@ -186,7 +186,7 @@ static const struct reserve_transport scsi_transport = {
 	.read_keys = scsi_path_read_keys,
 	.register_key = scsi_path_register,
 	.test_identity = scsi_path_verify_wwid,
-	.test_key = scsi_path_test_registration,
+	.test_key = scsi_path_reserve,
 	.test_ready = scsi_path_test_unit_ready,
 	.preempt = scsi_path_preempt,
 };

@@ -141,7 +141,7 @@ void reserve_path_free(struct reserve_path *path)
 	kfree(path);
 }
 
-static void worker_workfn(struct work_struct *work)
+static void path_run_commands_workfn(struct work_struct *work)
 {
 	struct reserve_worker *worker = container_of(work, struct reserve_worker, work);
 	unsigned int flags = memalloc_noreclaim_save();
@@ -190,7 +190,7 @@ struct reserve_path *reserve_path_alloc(dev_t dev)
 	path->handle = handle;
 	path->target_port = transport->target_port ? transport->target_port(handle.bdev) : 0;
 	for (u32 i = 0; i < transport->nr_workers; i++) {
-		INIT_WORK(&path->workers[i].work, worker_workfn);
+		INIT_WORK(&path->workers[i].work, path_run_commands_workfn);
 		path->workers[i].path = path;
 		path->workers[i].keys = kmalloc(sizeof(*path->workers[i].keys), GFP_NOIO);
 		if (!path->workers[i].keys) {

@@ -459,7 +459,7 @@ static cman_set members_without_link_to_joiner(const struct cman_sm *sm, u32 ind
 }
 
 /* Return true if the joiner's link to any member is broken. Log the problem if it persists. */
-static bool joiner_check_broken_links(struct cman_sm *sm, u32 index)
+static bool detect_and_log_broken_links(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	cman_set members = members_without_link_to_joiner(sm, index);
@@ -481,7 +481,7 @@ static bool joiner_check_broken_links(struct cman_sm *sm, u32 index)
  *  - the JOIN shows that the previous incarnations can do no I/O, but their heartbeats have not
  *    timed out yet. After the timeout, they will need no fence.
  */
-static bool may_request_join_permission(struct cman_sm *sm, u32 index)
+static bool may_request_permission_or_warn(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	bool in_view = sm->members & ~sm->recover.ended & cman_bit(index);
@@ -509,14 +509,14 @@ static void request_join_permission(struct cman_sm *sm, u32 index)
 
 	if (!joiner->fresh || joiner->admit_cookie)
 		return;
-	if (joiner_check_broken_links(sm, index)) {
+	if (detect_and_log_broken_links(sm, index)) {
 		joiner->admitted = false;
 		return;
 	}
 	if (cman_joiner_is_admitted(sm, index) ||
 	    (!joiner->admitted && sm->now < joiner->next_query_ms))
 		return;
-	if (!may_request_join_permission(sm, index)) {
+	if (!may_request_permission_or_warn(sm, index)) {
 		joiner->admitted = false;
 		return;
 	}

@@ -123,7 +123,7 @@ static cman_set nodes_needing_decide_msg(const struct cman_sm *sm)
 	return recipients;
 }
 
-bool cman_consensus_try_decide(struct cman_sm *sm)
+bool cman_consensus_announce_if_decided(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	struct cman_msg msg;
@@ -241,9 +241,9 @@ static enum cman_drop consensus_recv_promise(struct cman_sm *sm,
 }
 
 /* Check that @msg comes from a member and is for the next slot of the current generation. */
-static enum cman_drop consensus_check_slot(struct cman_sm *sm,
-					   const struct cman_from *from,
-					   const struct cman_msg *msg)
+static enum cman_drop consensus_check_slot_or_resync(struct cman_sm *sm,
+						     const struct cman_from *from,
+						     const struct cman_msg *msg)
 {
 	bool is_request = msg->type == CMAN_MSG_PREPARE ||
 			  msg->type == CMAN_MSG_ACCEPT;
@@ -306,7 +306,7 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 		return CMAN_DROP_STATE;
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
 		return CMAN_DROP_UUID;
-	drop = consensus_check_slot(sm, from, msg);
+	drop = consensus_check_slot_or_resync(sm, from, msg);
 	if (drop)
 		return drop;
 	drop = consensus_dispatch(sm, from, msg);
@@ -495,9 +495,9 @@ static bool decision_is_valid_for_view(struct cman_sm *sm, const struct cman_fro
 	return nr_matched == sm->state.nr_members;
 }
 
-enum cman_drop cman_consensus_check_decision(struct cman_sm *sm,
-					     const struct cman_from *from,
-					     const struct cman_msg *msg)
+enum cman_drop cman_consensus_check_decide_or_resync(struct cman_sm *sm,
+						     const struct cman_from *from,
+						     const struct cman_msg *msg)
 {
 	enum cman_drop drop;
 

@@ -17,11 +17,11 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm);
 /* Propose paxos.leader.value for the next slot. */
 void cman_consensus_propose(struct cman_sm *sm);
 /* If a quorum has accepted our value, send DECIDE and return true. The caller applies the value. */
-bool cman_consensus_try_decide(struct cman_sm *sm);
+bool cman_consensus_announce_if_decided(struct cman_sm *sm);
 /*
- * Send a DECIDE to the members that cman_consensus_try_decide() skipped because they can deliver
- * the batch without one (early delivery). Do nothing if a new proposal is in progress, because the
- * new ACCEPT already reports the decision.
+ * Send a DECIDE to the members that cman_consensus_announce_if_decided() skipped because they can
+ * deliver the batch without one (early delivery). Do nothing if a new proposal is in progress,
+ * because the new ACCEPT already reports the decision.
  */
 void cman_consensus_flush_decide_msg(struct cman_sm *sm);
 void cman_consensus_tick(struct cman_sm *sm);
@@ -66,8 +66,8 @@ enum cman_drop cman_consensus_recv_learn(struct cman_sm *sm,
 					 const struct cman_from *from,
 					 const struct cman_msg *msg);
 /* Validate a DECIDE for the next slot. If the decided value is a view, decode it into sm->next. */
-enum cman_drop cman_consensus_check_decision(struct cman_sm *sm,
-					     const struct cman_from *from,
-					     const struct cman_msg *msg);
+enum cman_drop cman_consensus_check_decide_or_resync(struct cman_sm *sm,
+						     const struct cman_from *from,
+						     const struct cman_msg *msg);
 
 #endif /* _CMAN_PROTO_CONSENSUS_H */

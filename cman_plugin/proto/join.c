@@ -185,7 +185,7 @@ static const struct cman_entry *find_own_member_entry(const struct cman_sm *sm,
  * the challenge (safety.rst, P5). Also reject the view if its nodelist is older than ours
  * (safety.rst, T2).
  */
-enum cman_drop cman_join_validate_first_view(struct cman_sm *sm, const struct cman_msg *msg)
+enum cman_drop cman_join_validate_view_or_abort(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_value_decode_and_validate(sm, msg->generation, msg->value,
 							     msg->value_len);

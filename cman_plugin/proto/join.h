@@ -20,6 +20,6 @@ enum cman_drop cman_join_recv(struct cman_sm *sm,
 			      const struct cman_from *from,
 			      const struct cman_msg *msg);
 /* Check that @msg is a valid view that admits this node. The view is decoded into sm->next. */
-enum cman_drop cman_join_validate_first_view(struct cman_sm *sm, const struct cman_msg *msg);
+enum cman_drop cman_join_validate_view_or_abort(struct cman_sm *sm, const struct cman_msg *msg);
 
 #endif /* _CMAN_PROTO_JOIN_H */

@@ -31,14 +31,14 @@ void cman_leave_tick(struct cman_sm *sm)
 	if (sm->members == cman_self_bit(sm)) {
 		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 	} else if (coordinator == sm->self) {
-		cman_leave_recv_request(sm, sm->self);
+		cman_leave_record_request(sm, sm->self);
 	} else if (coordinator != CMAN_NO_INDEX) {
 		cman_msg_init(sm, &msg, CMAN_MSG_LEAVE);
 		cman_send(sm, cman_bit(coordinator), &msg);
 	}
 }
 
-void cman_leave_recv_request(struct cman_sm *sm, u32 index)
+void cman_leave_record_request(struct cman_sm *sm, u32 index)
 {
 	sm->leave.leavers |= cman_bit(index);
 }
@@ -156,7 +156,7 @@ void cman_leave_handle_own_removal(struct cman_sm *sm)
 	cman_sm_terminate(sm, CMAN_ACT_EVICTED, reason);
 }
 
-void cman_leave_resend_final_view(struct cman_sm *sm)
+void cman_leave_resend_view_or_finish(struct cman_sm *sm)
 {
 	cman_set behind = 0;
 	u32 i;

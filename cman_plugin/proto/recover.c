@@ -170,7 +170,7 @@ static bool may_start_prequorum_fencing(const struct cman_sm *sm)
 	       sm->now - sm->recover.lost_since_ms >= 2 * cman_failure_timeout_ms(sm);
 }
 
-static void fence_member_incarnations(struct cman_sm *sm, cman_set set)
+static void request_member_fences(struct cman_sm *sm, cman_set set)
 {
 	u32 i;
 
@@ -178,7 +178,7 @@ static void fence_member_incarnations(struct cman_sm *sm, cman_set set)
 		request_prequorum_fence(sm, i, cman_member_entry(sm, i)->incarnation);
 }
 
-static void fence_all_incarnations(struct cman_sm *sm, cman_set set)
+static void request_all_incarnation_fences(struct cman_sm *sm, cman_set set)
 {
 	u32 i;
 
@@ -220,12 +220,12 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 	    !cman_has_enough_votes(sm, present))
 		return;
 	if (set) {
-		fence_member_incarnations(sm, set & ~answered ? set & ~answered : set);
+		request_member_fences(sm, set & ~answered ? set & ~answered : set);
 		return;
 	}
 	blocked = blocked_joiners_needed_for_quorum(sm, present);
 	if (blocked) {
-		fence_all_incarnations(sm, blocked);
+		request_all_incarnation_fences(sm, blocked);
 		return;
 	}
 	/*
@@ -234,7 +234,7 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 	 */
 	if (silent && !sm->config.two_node &&
 	    sm->now - sm->recover.ended_ms >= 2 * cman_failure_timeout_ms(sm))
-		fence_all_incarnations(sm, sm->all & ~present & ~sm->recover.fenced_all);
+		request_all_incarnation_fences(sm, sm->all & ~present & ~sm->recover.fenced_all);
 }
 
 cman_set cman_recover_tick(struct cman_sm *sm)

@@ -74,9 +74,9 @@ static bool check_delay_and_update_clock_offset(struct cman_sender *sender, u32 
 	return false;
 }
 
-enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
-					   const struct cman_outer *outer, u8 type,
-					   u64 now_ms, u32 late_ms)
+enum cman_replay_verdict cman_replay_check_and_update(struct cman_replay *replay,
+						      const struct cman_outer *outer, u8 type,
+						      u64 now_ms, u32 late_ms)
 {
 	struct cman_sender *sender = replay_find_sender(replay, outer->incarnation);
 

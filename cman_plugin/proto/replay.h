@@ -54,16 +54,16 @@ enum cman_replay_verdict {
 };
 
 /**
- * cman_replay_check() - check a packet against the replay window and record it
+ * cman_replay_check_and_update() - check a packet against the replay window and record it
  * @replay: state of the sending node
  * @outer: header of the packet
  * @type: message type, from enum cman_msg_type or enum cman_ctl_type
  * @now_ms: monotonic time
  * @late_ms: maximum extra delay of a time-sensitive packet
  */
-enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
-					   const struct cman_outer *outer, u8 type,
-					   u64 now_ms, u32 late_ms);
+enum cman_replay_verdict cman_replay_check_and_update(struct cman_replay *replay,
+						      const struct cman_outer *outer, u8 type,
+						      u64 now_ms, u32 late_ms);
 
 /*
  * Return true if a rejected packet is recent enough to be a duplicate that arrived on another link,

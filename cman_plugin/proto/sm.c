@@ -197,10 +197,10 @@ static void sm_learn_value(struct cman_sm *sm, const u8 *value, size_t len)
 }
 
 /* Handle a DECIDE on a non-member. This node becomes a member if the decided view admits it. */
-static enum cman_drop sm_become_member(struct cman_sm *sm, const struct cman_msg *msg)
+static enum cman_drop sm_try_become_member(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_has_removal_notice(sm) ? CMAN_DROP_STATE :
-							    cman_join_validate_first_view(sm, msg);
+			      cman_join_validate_view_or_abort(sm, msg);
 
 	if (drop)
 		return drop;
@@ -307,8 +307,8 @@ static enum cman_drop sm_recv_decide(struct cman_sm *sm,
 	enum cman_drop drop;
 
 	if (sm->role != CMAN_ROLE_MEMBER)
-		return sm->busy ? CMAN_DROP_STATE : sm_become_member(sm, msg);
-	drop = cman_consensus_check_decision(sm, from, msg);
+		return sm->busy ? CMAN_DROP_STATE : sm_try_become_member(sm, msg);
+	drop = cman_consensus_check_decide_or_resync(sm, from, msg);
 	if (!drop)
 		sm_learn_value(sm, msg->value, msg->value_len);
 	return drop;
@@ -338,7 +338,7 @@ static enum cman_drop sm_recv_submit_or_leave(struct cman_sm *sm,
 		return CMAN_DROP_STATE;
 	if (msg->type == CMAN_MSG_SUBMIT)
 		return cman_agreed_recv_submit(sm, from->index, msg);
-	cman_leave_recv_request(sm, from->index);
+	cman_leave_record_request(sm, from->index);
 	return CMAN_DROP_NONE;
 }
 
@@ -434,7 +434,7 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 
 	sm_update_stall_time(sm, event->tick.progress_age_ms, late_ms);
 	if (sm->leave.lingering) {
-		cman_leave_resend_final_view(sm);
+		cman_leave_resend_view_or_finish(sm);
 		return;
 	}
 	sm_extend_timeouts_after_pause(sm, late_ms);
@@ -528,12 +528,12 @@ static void sm_run_consensus(struct cman_sm *sm)
 	cman_consensus_try_become_leader(sm);
 	if (cman_consensus_can_propose(sm) && !sm->more_events)
 		sm_propose_next_value(sm);
-	if (cman_consensus_try_decide(sm))
+	if (cman_consensus_announce_if_decided(sm))
 		sm_apply_decision(sm, cman_paxos_decide_proposal(&sm->paxos,
 								 sm->state.generation));
 }
 
-static void sm_update_quorate(struct cman_sm *sm)
+static void sm_update_quorum_or_self_evict(struct cman_sm *sm)
 {
 	if (!is_active_member(sm))
 		return;
@@ -560,17 +560,17 @@ static void sm_propose_and_decide(struct cman_sm *sm, u64 start_slot)
 		if (sm->config.single_decision && slot != start_slot)
 			break;
 		/* Report a quorum change before any action that depends on it. */
-		sm_update_quorate(sm);
+		sm_update_quorum_or_self_evict(sm);
 		if (is_active_member(sm))
 			sm_run_consensus(sm);
 		else if (sm->role == CMAN_ROLE_DISCOVERING &&
 			 cman_bootstrap_advance(sm, &decision))
-			sm_become_member(sm, &decision);
+			sm_try_become_member(sm, &decision);
 		if (sm->paxos.slot == slot || sm->out->nr_views == CMAN_VIEWS_PER_EVENT)
 			break;
 	}
 	cman_consensus_flush_decide_msg(sm);
-	sm_update_quorate(sm);
+	sm_update_quorum_or_self_evict(sm);
 }
 
 static void sm_send_hello(struct cman_sm *sm)

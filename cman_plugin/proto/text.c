@@ -441,8 +441,8 @@ static bool log_entry_equal(const struct cman_action *x, const struct cman_actio
 }
 
 /* Return the repeat counter for @line. If there is none, reuse the least recently used counter. */
-static struct cman_repeat *find_log_entry_counter(struct cman_repeats *repeats,
-						  const struct cman_action *line)
+static struct cman_repeat *find_or_recycle_counter(struct cman_repeats *repeats,
+						   const struct cman_action *line)
 {
 	struct cman_repeat *repeat, *oldest = repeats->list;
 
@@ -471,7 +471,7 @@ static struct cman_repeat *find_log_entry_counter(struct cman_repeats *repeats,
 u32 cman_count_log_occurrence(struct cman_repeats *repeats, const struct cman_action *line,
 			      u64 now_ms)
 {
-	struct cman_repeat *repeat = find_log_entry_counter(repeats, line);
+	struct cman_repeat *repeat = find_or_recycle_counter(repeats, line);
 
 	if (now_ms - repeat->last_rx_ms >= CMAN_REPEAT_FORGET_MS)
 		repeat->count = 0;

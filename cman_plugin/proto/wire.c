@@ -435,7 +435,8 @@ size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *frag)
 	return CMAN_FRAG_HDR_LEN + frag_len;
 }
 
-static struct cman_frag_buf *frag_get_buf(struct cman_reassembly *reasm, u64 incarnation, u64 first)
+static struct cman_frag_buf *frag_find_or_recycle_buf(struct cman_reassembly *reasm,
+						      u64 incarnation, u64 first)
 {
 	struct cman_frag_buf *buf;
 	u32 i;
@@ -474,7 +475,7 @@ const u8 *cman_frag_reassemble(struct cman_reassembly *reasm,
 	    frag_len > CMAN_FRAG_LEN || offset + frag_len > CMAN_MSG_MAX ||
 	    (nr < count - 1 && frag_len != CMAN_FRAG_LEN))
 		return NULL;
-	buf = frag_get_buf(reasm, outer->incarnation, outer->seq - nr);
+	buf = frag_find_or_recycle_buf(reasm, outer->incarnation, outer->seq - nr);
 	memcpy(buf->data + offset, frag + CMAN_FRAG_HDR_LEN, frag_len);
 	buf->received |= 1U << nr;
 	if (nr == count - 1)

@@ -24,16 +24,16 @@ static struct {
 	struct cman_ctl ctl;
 } tx;
 
-void cman_tx_control_to_node_locked(struct cman_engine *engine, u32 index,
-				    const struct cman_ctl *ctl)
+void cman_tx_queue_ctl_to_node_locked(struct cman_engine *engine, u32 index,
+				      const struct cman_ctl *ctl)
 {
 	tx.to_peer++;
 	tx.on_all_links++;
 	tx.ctl = *ctl;
 }
 
-void cman_tx_control_to_addr_locked(struct cman_engine *engine, const union cman_addr *addr,
-				    const struct cman_ctl *ctl)
+void cman_tx_queue_ctl_to_addr_locked(struct cman_engine *engine, const union cman_addr *addr,
+				      const struct cman_ctl *ctl)
 {
 	if (addr->in.sin_addr.s_addr == htonl(PEER_IP))
 		tx.to_peer++;
@@ -42,7 +42,7 @@ void cman_tx_control_to_addr_locked(struct cman_engine *engine, const union cman
 	tx.ctl = *ctl;
 }
 
-void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
+void cman_tx_requeue_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
 }
 
@@ -94,7 +94,7 @@ static void receive_unverified_packet(struct cman_engine *engine, u64 incarnatio
 		.outer = { .nodeid = 2, .incarnation = incarnation },
 	};
 
-	cman_remote_send_probe_locked(engine, &packet);
+	cman_remote_queue_probes_locked(engine, &packet);
 }
 
 /* A flood from other addresses must not keep the real peer from being probed. */

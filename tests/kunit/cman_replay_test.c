@@ -19,7 +19,7 @@ static enum cman_replay_verdict check_replay(struct cman_replay *r, u64 incarnat
 		.sent_ms = (u32)(sent_ms - 12345),
 	};
 
-	return cman_replay_check(r, &outer, type, now_ms, LATE);
+	return cman_replay_check_and_update(r, &outer, type, now_ms, LATE);
 }
 
 static void verify_sender(struct cman_replay *r, u64 member, u64 incarnation, u64 seq, u64 now_ms)

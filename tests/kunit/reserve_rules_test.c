@@ -38,13 +38,13 @@ static struct reserve_preempt *alloc_preempt(struct kunit *test, u32 nr_disks)
 
 static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 disk, u64 key)
 {
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_store_key(op, disk, key));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_advance_with_key(op, disk, key));
 	/* A reply to READ KEYS that arrives on another path during the preempt is ignored. */
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, disk, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_advance_with_key(op, disk, 0));
 	reserve_preempt_cmd_done(op, disk, true);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_needs_read_keys(op, disk));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, disk, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_advance_with_key(op, disk, 0));
 }
 
 /*
@@ -59,16 +59,16 @@ static void first_disk_is_preempted_before_others_test(struct kunit *test)
 	reserve_preempt_reset_disk(op, 0, false);
 	op->first = 2;
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read_keys(op, 0));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 2, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 1, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_advance_with_key(op, 2, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_advance_with_key(op, 1, key));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read_keys(op, 1));
 	preempt_disk(test, op, 2, key);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 	/* A successful PREEMPT AND ABORT remains valid in the next fence attempt. */
 	reserve_preempt_reset_disk(op, 1, true);
 	reserve_preempt_reset_disk(op, 2, true);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 1, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 2, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_advance_with_key(op, 1, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_advance_with_key(op, 2, 0));
 	preempt_disk(test, op, 1, key);
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
 }
@@ -77,9 +77,10 @@ static void key_missing_from_one_disk_fails_fence_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 2);
 
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 0, make_key(ALPHA, 3, 3, 7, 2)));
+	KUNIT_EXPECT_FALSE(test,
+			   reserve_preempt_advance_with_key(op, 0, make_key(ALPHA, 3, 3, 7, 2)));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_has_failed(op));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 1, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_advance_with_key(op, 1, 0));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 }
@@ -92,8 +93,10 @@ static void different_target_keys_fail_fence_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 2);
 
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 0, make_key(ALPHA, 3, 3, 7, 1)));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 1, make_key(ALPHA, 3, 3, 8, 1)));
+	KUNIT_EXPECT_FALSE(test,
+			   reserve_preempt_advance_with_key(op, 0, make_key(ALPHA, 3, 3, 7, 1)));
+	KUNIT_EXPECT_FALSE(test,
+			   reserve_preempt_advance_with_key(op, 1, make_key(ALPHA, 3, 3, 8, 1)));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 }
 
@@ -103,11 +106,13 @@ static void lost_preempt_reply_fails_fence_test(struct kunit *test)
 	struct reserve_preempt *op = alloc_preempt(test, 1);
 
 	/* A successful preempt of an earlier key proves nothing about the current key. */
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_store_key(op, 0, make_key(ALPHA, 3, 3, 6, 1)));
+	KUNIT_EXPECT_TRUE(test,
+			  reserve_preempt_advance_with_key(op, 0, make_key(ALPHA, 3, 3, 6, 1)));
 	reserve_preempt_cmd_done(op, 0, true);
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_store_key(op, 0, make_key(ALPHA, 3, 3, 7, 1)));
+	KUNIT_EXPECT_TRUE(test,
+			  reserve_preempt_advance_with_key(op, 0, make_key(ALPHA, 3, 3, 7, 1)));
 	reserve_preempt_cmd_done(op, 0, false);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 0, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_advance_with_key(op, 0, 0));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 }
@@ -117,7 +122,7 @@ static void surviving_key_is_preempted_again_test(struct kunit *test)
 	struct reserve_preempt *op = alloc_preempt(test, 1);
 	u64 key = make_key(ALPHA, 3, 3, 7, 1);
 
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_store_key(op, 0, key));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_advance_with_key(op, 0, key));
 	reserve_preempt_cmd_done(op, 0, true);
 	preempt_disk(test, op, 0, key);
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
@@ -135,7 +140,7 @@ static void replacement_disk_needs_own_preempt_test(struct kunit *test)
 	reserve_preempt_reset_disk(op, 0, false);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read_keys(op, 0));
 	reserve_preempt_reset_disk(op, 0, true);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_store_key(op, 0, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_advance_with_key(op, 0, 0));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 }
 

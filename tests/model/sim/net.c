@@ -102,14 +102,14 @@ static bool passes_replay_check(const struct sim *sim, struct sim_inc *inc,
 	};
 	enum cman_replay_verdict verdict;
 
-	verdict = cman_replay_check(replay, &outer, type, sim->now, late_ms);
+	verdict = cman_replay_check_and_update(replay, &outer, type, sim->now, late_ms);
 	if (verdict == CMAN_REPLAY_PROBE) {
 		outer.seq--;
 		cman_replay_add_sender(replay,
 				       cman_member_incarnation(inc->sm, nodeid),
 				       &outer, sim->now);
 		outer.seq++;
-		verdict = cman_replay_check(replay, &outer, type, sim->now, late_ms);
+		verdict = cman_replay_check_and_update(replay, &outer, type, sim->now, late_ms);
 	}
 	return verdict == CMAN_REPLAY_ACCEPT;
 }
