@@ -20,11 +20,19 @@ KNET_SETTLE_SECONDS = 10
 
 
 class ActiveLinksNode(UserbridgeNode):
-    """A node whose corosync sends on all links at once, as the manual recommends."""
+    """A node whose corosync sends on all links at once, as the manual recommends.
+
+    Its token timeout equals the failure timeout of vcs_cman, whatever the number of nodes.
+    """
 
     def corosync_conf(self):
-        return super().corosync_conf().replace('transport: knet\n',
-                                               'transport: knet\n    link_mode: active\n')
+        return UserbridgeNode.corosync_conf(self).replace(
+            'transport: knet\n',
+            'transport: knet\n    link_mode: active\n    token_coefficient: 0\n')
+
+
+class ActiveLinksCorosyncNode(ActiveLinksNode, CorosyncNode):
+    """The conventional stack, with the same corosync.conf."""
 
 
 def mount_and_write(cluster):
@@ -71,7 +79,7 @@ def test_vcs_survives_a_link_fault(lab, fault):
 def test_measure_link_fault_stall_of_dlm_controld_with_sctp(lab, fault):
     link_faults.add_bridges(lab)
     lab.run_on_all('exec modprobe sctp', lab.nodeids)
-    cluster = Cluster(lab, node_class=CorosyncNode)
+    cluster = Cluster(lab, node_class=ActiveLinksCorosyncNode)
     cluster.parallel(CorosyncNode.join)
     cluster.wait_members(lab.nodeids)
     cluster.parallel(lambda node: node.start_dlm_controld('sctp'))
