@@ -278,8 +278,8 @@ static void ls_forget_departed_members(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-static void copy_member_array(struct vcs_group_member *to, const struct vcs_group_member **from,
-			      size_t nr)
+static void copy_and_repoint_members(struct vcs_group_member *to,
+				     const struct vcs_group_member **from, size_t nr)
 {
 	memcpy(to, *from, nr * sizeof(*to));
 	*from = to;
@@ -329,10 +329,10 @@ static void ls_on_group_start(struct vcs_listener *listener, const struct vcs_ch
 	ls->queried_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
 	ls->has_joined = true;
 	saved->change = *change;
-	copy_member_array(saved->members, &saved->change.members, change->nr_members);
+	copy_and_repoint_members(saved->members, &saved->change.members, change->nr_members);
 	saved->change.local = &saved->members[change->local - change->members];
-	copy_member_array(saved->left, &saved->change.left, change->nr_left);
-	copy_member_array(saved->failed, &saved->change.failed, change->nr_failed);
+	copy_and_repoint_members(saved->left, &saved->change.left, change->nr_left);
+	copy_and_repoint_members(saved->failed, &saved->change.failed, change->nr_failed);
 	orphans_start_recovery(&ls->orphans, change);
 	ls->orphans.has_resumed = ls->has_resumed;
 	for (size_t i = 0; i < change->nr_failed; i++)

@@ -335,8 +335,8 @@ EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
  * block the other members forever. Request the fence only if this node's own disks have been
  * responding for DISKS_LOST_MS, so that no node is fenced if the whole storage array fails.
  */
-static void request_fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
-					      const struct vcs_msg *msg)
+static void request_peer_fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
+						   const struct vcs_msg *msg)
 {
 	u64 since_ms = cluster->fences->unfencing.disks_ok_since_ms;
 
@@ -355,7 +355,7 @@ void vcs_fence_receive_alive_msg_locked(struct vcs_cluster *cluster, u32 from,
 	if (vcs_fence_list_find(&fencing->list, from, msg->incarnation))
 		return;
 	if (from != cluster->local_nodeid)
-		request_fence_if_disk_lost_locked(cluster, from, msg);
+		request_peer_fence_if_disk_lost_locked(cluster, from, msg);
 	else if (msg->incarnation == cluster->incarnation)
 		fencing->unfencing.lease_renewed_ms = max(fencing->unfencing.lease_renewed_ms,
 							  msg->order);
