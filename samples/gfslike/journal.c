@@ -184,7 +184,7 @@ static int minigfs_replay_own_journal(struct minigfs *fs)
 
 	err = minigfs_replay_journal(fs, fs->jid, &fs->head, &count, &applied);
 	if (!err && count)
-		pr_info("minigfs: node %u replays its own journal: %u transactions, %u not yet written back\n",
+		pr_info("minigfs: node %u replayed its own journal: %u transactions found, %u applied\n",
 			fs->self.nodeid, count, applied);
 	return err;
 }
@@ -370,7 +370,7 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 	err = minigfs_replay_journal(fs, index, &head, &count, &applied);
 	if (err)
 		return err;
-	pr_info("minigfs: node %u replays the journal of node %u: %u transactions, %u not yet written back\n",
+	pr_info("minigfs: node %u replayed the journal of node %u: %u transactions found, %u applied\n",
 		fs->self.nodeid, nodeid, count, applied);
 	header->journal.state = cpu_to_le32(MINIGFS_RECOVERED);
 	header->journal.tail = cpu_to_le64(head);
@@ -393,7 +393,7 @@ static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 	if (err)
 		return err;
 	if (home) {
-		pr_info("minigfs: node %u reassigned the slots of node %u to that node's new incarnation\n",
+		pr_info("minigfs: node %u reassigned the data slots of node %u to that node's new incarnation\n",
 			fs->self.nodeid, home->nodeid);
 	} else {
 		atomic64_inc(&fs->stats.adopted);

@@ -445,7 +445,7 @@ def test_node_returning_from_a_partition_is_not_admitted_before_it_is_fenced(lab
     cluster[3].join()
     lab.wait_for('node 3 cannot join yet', source='corosyncd', since=since, timeout=60)
     assert cluster[1].members() == [1, 2]
-    assert not lab.events.find('replays the journal', source='kernel', since=since)
+    assert not lab.events.find('replayed the journal', source='kernel', since=since)
     recover_and_rejoin(cluster, 3, since)
     cluster.finish()
 

@@ -200,7 +200,7 @@ def test_interrupted_replay_is_finished_by_the_next_node(lab):
     lab.disk.release(1)
     lab.hosts[1].kill()
     assert has_replayed(1)
-    assert not cluster[1].find_kernel_messages('replays the journal', since)
+    assert not cluster[1].find_kernel_messages('replayed the journal', since)
 
     assert cluster.wait_recovered(3, since) == cluster.wait_recovered(1, since) == 2
     assert has_replayed(2)

@@ -270,7 +270,7 @@ def test_confirm_is_refused_while_the_node_is_on_the_network(lab):
     lab.network.cut(1, 3)
     third.start('exec ping -q -i 0.5 10.77.0.255')
     first.vcsctl_must_fail('fence confirm lab node3 --yes', '10.77.0.3 is sending')
-    assert not lab.events.find('replays the journal', source='kernel')
+    assert not lab.events.find('replayed the journal', source='kernel')
 
     third.kill()
     first.host.run('vcsctl fence confirm lab node3 --yes')

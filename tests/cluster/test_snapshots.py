@@ -105,7 +105,7 @@ def test_clone_from_a_pre_join_snapshot_cannot_join_until_the_original_is_fenced
     clone.put('/etc/vcs/key', cluster.key, 0o600)
     clone.run(f'exec vcsctl cluster join lab --no-wait {cluster[3].join_arguments()}')
     lab.wait_for('node 3 cannot join yet', source='kernel', since=since)
-    assert not lab.events.find('replays the journal', source='kernel', since=since)
+    assert not lab.events.find('replayed the journal', source='kernel', since=since)
     lab.disk.release(3)
     verdict = cluster.check_disk_log()
     assert verdict.passed, verdict.report()

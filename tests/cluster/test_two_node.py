@@ -90,7 +90,7 @@ def test_agent_exit_status_2_does_not_complete_a_fence(lab):
     lab.network.partition([1], [2])
     for nodeid in 1, 2:
         lab.wait_for('attempt 1: off exit 2: cannot find my module', nodeid, 'fenced', since)
-    assert not lab.events.find('replays the journal', source='kernel', since=since)
+    assert not lab.events.find('replayed the journal', source='kernel', since=since)
     lab.network.heal()
     cluster.wait_commits()
     cluster.finish()

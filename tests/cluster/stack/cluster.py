@@ -143,13 +143,13 @@ class Cluster:
     def wait_replay(self, nodeid, since, timeout=60):
         """Return (event, recovering node, transactions) of a journal replay."""
         event = self.lab.wait_for(
-            rf'minigfs: node (\d+) replays the journal of node {nodeid}: (\d+) transactions',
+            rf'minigfs: node (\d+) replayed the journal of node {nodeid}: (\d+) transactions',
             None, 'kernel', since, timeout)
         return event, int(event.match[1]), int(event.match[2])
 
     def find_journal_replays(self, since):
         """Return the events of all journal replays at or after the cursor `since`."""
-        return self.lab.events.find('replays the journal', source='kernel', since=since)
+        return self.lab.events.find('replayed the journal', source='kernel', since=since)
 
     def wait_slots_adopted(self, nodeid, since, timeout=60):
         return self.lab.wait_for(rf'minigfs: node (\d+) has adopted the slots of node {nodeid}\b',
@@ -184,7 +184,7 @@ class Cluster:
             state = other.members(), other.waiting_for()
             if state != (survivors, f'fence:{nodeid}'):
                 raise CheckFailed(f'node {other.nodeid} does not wait for the fence: {state}')
-        if self.lab.events.find('replays the journal', source='kernel', since=since):
+        if self.lab.events.find('replayed the journal', source='kernel', since=since):
             raise CheckFailed(f'a journal was replayed before node {nodeid} was fenced')
         if node.minigfs_counter('committed') != committed:
             raise CheckFailed(f'node {nodeid} has committed after its eviction')
