@@ -209,7 +209,7 @@ struct cman_quorate {
 	bool is_quorate;
 	enum cman_quorum_reason reason;
 	u64 generation;
-	u32 votes;		/* votes of the members that are present */
+	u32 votes;		/* total votes of the responsive members */
 	u64 seq;		/* incremented with each report */
 	u64 last_ms;		/* when this node was last quorate */
 };

@@ -283,7 +283,7 @@ static void reject_new_nodes_and_reset_conns(void)
 		set_join_status(-EHOSTUNREACH);
 	}
 	for (i = 0; i < nr_links; i++) {
-		/* Ignore the broken links: each of them involves a node that was just rejected. */
+		/* Ignore the broken links: each involves a new node that was refused admission. */
 		reports[i].broken = 0;
 		reports[i].resets_pending &= new_nodes;
 	}

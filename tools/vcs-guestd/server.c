@@ -207,7 +207,8 @@ static json_t *guest_list_json(const struct guest_list *list, const char *direct
 
 void log_guest_change(struct node *node, const struct guest *before, const struct guest *guest)
 {
-	char reason[TEXT_SIZE], message[TEXT_SIZE], text[2 * TEXT_SIZE + 8];
+	char reason[TEXT_SIZE], message[TEXT_SIZE];
+	const char *separator;
 
 	if (!*guest->name) {
 		log_text(LOG_NOTICE, "%s: removed from the cluster's guest list", before->name);
@@ -219,12 +220,14 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 		return;
 	format_move_reason(guest, reason);
 	format_guest_message(&node->list, guest, message);
-	snprintf(text, sizeof(text), "(%s)%s%s", reason, *message ? ": " : "", message);
+	separator = *message ? ": " : "";
 	if (guest->host)
-		log_text(LOG_NOTICE, "%s: %s on node %u %s", guest->name,
-			 shown_state_names[guest_get_shown_state(guest)], guest->host, text);
+		log_text(LOG_NOTICE, "%s: %s on node %u (%s)%s%s", guest->name,
+			 shown_state_names[guest_get_shown_state(guest)], guest->host, reason,
+			 separator, message);
 	else
-		log_text(LOG_WARNING, "%s: not assigned to a host %s", guest->name, text);
+		log_text(LOG_WARNING, "%s: not assigned to a host (%s)%s%s", guest->name, reason,
+			 separator, message);
 }
 
 static bool poller_add(int fd)
