@@ -33,8 +33,8 @@ static bool sleep_if_enomem(int ret)
 }
 
 /* Form a new single-node cluster with a random UUID, and report it as quorate. */
-static void on_join(struct vcs_bridge *bridge, uint64_t seq,
-		    uint64_t incarnation, const char *options, void *arg)
+static void on_join_request(struct vcs_bridge *bridge, uint64_t seq,
+			    uint64_t incarnation, const char *options, void *arg)
 {
 	struct vcs_bridge_member self = {
 		.nodeid = nodeid, .incarnation = incarnation,
@@ -64,12 +64,12 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 }
 
 /*
- * Deliver the message immediately, because a single node has no order to agree on. Delivery fails
- * harmlessly if the node has started to leave in the meantime.
+ * Deliver the message immediately, because no other node has to agree on the message order.
+ * Delivery fails harmlessly if this node has started to leave in the meantime.
  */
-static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
-		      uint64_t generation, const void *data, size_t len,
-		      void *arg)
+static void on_submit_message(struct vcs_bridge *bridge, uint64_t seq,
+			      uint64_t generation, const void *data, size_t len,
+			      void *arg)
 {
 	struct vcs_bridge_msg next = last;
 	int ret;
@@ -90,7 +90,8 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	last = next;
 }
 
-static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg)
+static void on_leave_request(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how,
+			     void *arg)
 {
 	(void)how;
 	(void)arg;
@@ -98,8 +99,8 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 }
 
 /*
- * Become the owner of the cluster. If a previous daemon has left the cluster suspended, resume the
- * cluster with its last view. In a one-node cluster, that view cannot be outdated.
+ * Become the cluster's membership daemon. If the kernel suspended the cluster when it lost the
+ * previous daemon, resume with the last view, which cannot be outdated in a one-node cluster.
  */
 static void claim_and_resume_cluster(struct vcs_bridge *bridge)
 {
@@ -118,7 +119,7 @@ int main(int argc, char **argv)
 {
 	static const struct vcs_bridge_ops ops = {
 		.size = sizeof(ops),
-		.join = on_join, .leave = on_leave, .submit = on_submit,
+		.join = on_join_request, .leave = on_leave_request, .submit = on_submit_message,
 	};
 	struct pollfd poller = { .events = POLLIN };
 	struct vcs_bridge *bridge;
@@ -137,7 +138,7 @@ int main(int argc, char **argv)
 		if (ret < 0 && errno != EINTR)
 			err(1, "poll");
 		ret = ret > 0 ? vcs_bridge_dispatch(bridge) : vcs_bridge_ping(bridge);
-		/* -ENOENT: the node has left. -EPERM: the daemon missed its deadline. */
+		/* -ENOENT: this node left the cluster. -EPERM: this daemon missed its deadline. */
 		if (ret == -ENOENT)
 			break;
 		if (ret == -EPERM)

@@ -10,7 +10,7 @@
 /* Interval between warnings about a hung I/O request. */
 #define MINIGFS_DRAIN_WARN_MS	10000
 
-static u32 minigfs_crc(union minigfs_block *block)
+static u32 minigfs_block_crc(union minigfs_block *block)
 {
 	__le32 saved = block->head.crc;
 	u32 crc;
@@ -23,8 +23,8 @@ static u32 minigfs_crc(union minigfs_block *block)
 
 /*
  * Mark an I/O request as in flight. Returns false after an eviction, an unmount or a disk error.
- * The phase is checked and @in_flight is set under the same lock, so minigfs_io_drain() cannot miss
- * a request.
+ * The phase is checked and @in_flight is set under the same lock. Once the phase forbids I/O,
+ * minigfs_io_drain() therefore sees every request that was allowed to start.
  */
 static bool minigfs_io_begin(struct minigfs *fs)
 {
@@ -74,8 +74,8 @@ void minigfs_io_drain(struct minigfs *fs)
 		pr_warn("minigfs: node %u: still waiting for I/O to complete\n", fs->self.nodeid);
 }
 
-int minigfs_read(struct minigfs *fs, u64 block, enum minigfs_kind kind,
-		 u32 index, union minigfs_block *to)
+int minigfs_read_block(struct minigfs *fs, u64 block, enum minigfs_kind kind,
+		       u32 index, union minigfs_block *to)
 {
 	int err = minigfs_submit_io_wait(fs, block, REQ_OP_READ | REQ_SYNC);
 
@@ -85,18 +85,18 @@ int minigfs_read(struct minigfs *fs, u64 block, enum minigfs_kind kind,
 	if (le32_to_cpu(to->head.magic) != MINIGFS_MAGIC ||
 	    le32_to_cpu(to->head.kind) != kind ||
 	    le32_to_cpu(to->head.index) != index ||
-	    le32_to_cpu(to->head.crc) != minigfs_crc(to))
+	    le32_to_cpu(to->head.crc) != minigfs_block_crc(to))
 		return -EUCLEAN;
 	return 0;
 }
 
-int minigfs_write(struct minigfs *fs, u64 block, enum minigfs_kind kind,
-		  u32 index, union minigfs_block *from, blk_opf_t flags)
+int minigfs_write_block(struct minigfs *fs, u64 block, enum minigfs_kind kind,
+			u32 index, union minigfs_block *from, blk_opf_t flags)
 {
 	from->head.magic = cpu_to_le32(MINIGFS_MAGIC);
 	from->head.kind = cpu_to_le32(kind);
 	from->head.index = cpu_to_le32(index);
-	from->head.crc = cpu_to_le32(minigfs_crc(from));
+	from->head.crc = cpu_to_le32(minigfs_block_crc(from));
 	memcpy(page_address(fs->page), from, MINIGFS_BLOCK);
 	return minigfs_submit_io_wait(fs, block, REQ_OP_WRITE | REQ_SYNC | flags);
 }
@@ -108,7 +108,7 @@ int minigfs_read_super(struct minigfs *fs)
 	union minigfs_block block;
 	int err;
 
-	err = minigfs_read(fs, 0, MINIGFS_SUPER, 0, &block);
+	err = minigfs_read_block(fs, 0, MINIGFS_SUPER, 0, &block);
 	if (err)
 		return err;
 	super = &block.super;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Journaling, slot ranges and recovery. Called only from the work item.
+ * Journaling, ownership of data slot ranges, and recovery. After the mount, only the work item
+ * calls this code.
  *
- * A transaction is committed once its record is on disk (FUA). The transaction is written back to
- * the slot table later, when a batch is full or a recovery starts; after a flush, the journal tail
- * moves past the record. A failed node thus leaves up to one batch of transactions to replay.
+ * A transaction is committed once its journal record is on disk (FUA). The transaction is written
+ * back to its data slot later, when a batch is full or a recovery starts. After a cache flush, the
+ * journal tail then moves past the record. A failed node leaves at most one batch to replay.
  *
  * After start(), each member writes back its own committed transactions. The recoverer also replays
  * every dirty journal whose owner has departed, and marks the journal as recovered. The recoverer
@@ -31,7 +32,10 @@ static const struct minigfs_identity *minigfs_find_member(const struct minigfs *
 	return NULL;
 }
 
-/* True if @owner is no longer a member, and therefore can no longer write. */
+/*
+ * True if the incarnation @owner is no longer in the group. Such an owner can no longer write,
+ * because the core calls start() only after failed members have been fenced.
+ */
 static bool minigfs_owner_has_departed(const struct minigfs *fs, const struct minigfs_owner *owner)
 {
 	const struct minigfs_identity *id;
@@ -65,9 +69,9 @@ static bool minigfs_should_abort_recovery(const struct minigfs *fs)
 static int minigfs_write_journal_header(struct minigfs *fs, u32 index, union minigfs_block *header)
 {
 	le64_add_cpu(&header->journal.version, 1);
-	return minigfs_write(fs, minigfs_journal_lba(fs, index),
-			     MINIGFS_JOURNAL, index, header,
-			     REQ_PREFLUSH | REQ_FUA);
+	return minigfs_write_block(fs, minigfs_journal_lba(fs, index),
+				   MINIGFS_JOURNAL, index, header,
+				   REQ_PREFLUSH | REQ_FUA);
 }
 
 static int minigfs_journal_write_state(struct minigfs *fs, enum minigfs_journal_state state)
@@ -90,8 +94,8 @@ static int minigfs_write_data_slot(struct minigfs *fs, u32 journal,
 	block.slot.value = cpu_to_le64(entry->value);
 	block.slot.seq = cpu_to_le64(entry->seq);
 	block.slot.journal = cpu_to_le32(journal);
-	return minigfs_write(fs, minigfs_data_slot_lba(fs, entry->slot),
-			     MINIGFS_SLOT, entry->slot, &block, 0);
+	return minigfs_write_block(fs, minigfs_data_slot_lba(fs, entry->slot),
+				   MINIGFS_SLOT, entry->slot, &block, 0);
 }
 
 int minigfs_read_metadata(struct minigfs *fs)
@@ -100,11 +104,11 @@ int minigfs_read_metadata(struct minigfs *fs)
 	u32 i;
 
 	for (i = 0; i < fs->nr_journals && !err; i++) {
-		err = minigfs_read(fs, minigfs_journal_lba(fs, i),
-				   MINIGFS_JOURNAL, i, &fs->journals[i]);
+		err = minigfs_read_block(fs, minigfs_journal_lba(fs, i),
+					 MINIGFS_JOURNAL, i, &fs->journals[i]);
 		if (!err)
-			err = minigfs_read(fs, minigfs_range_lba(fs, i),
-					   MINIGFS_RANGE, i, &fs->ranges[i]);
+			err = minigfs_read_block(fs, minigfs_range_lba(fs, i),
+						 MINIGFS_RANGE, i, &fs->ranges[i]);
 	}
 	return err;
 }
@@ -120,7 +124,7 @@ static bool minigfs_journal_record_is_valid(const struct minigfs *fs,
 	       le32_to_cpu(record->slot) < fs->nr_journals * fs->range_slots;
 }
 
-/* Apply @record to its slot. Returns 1 if applied now, 0 if applied earlier, or -errno. */
+/* Apply @record to its data slot. Returns 1 if applied now, 0 if applied earlier, or -errno. */
 static int minigfs_apply_journal_record(struct minigfs *fs, u32 index,
 					const struct minigfs_record *record)
 {
@@ -134,22 +138,25 @@ static int minigfs_apply_journal_record(struct minigfs *fs, u32 index,
 	u64 count;
 	int err;
 
-	err = minigfs_read(fs, minigfs_data_slot_lba(fs, entry.slot),
-			   MINIGFS_SLOT, entry.slot, &block);
+	err = minigfs_read_block(fs, minigfs_data_slot_lba(fs, entry.slot),
+				 MINIGFS_SLOT, entry.slot, &block);
 	if (err)
 		return err;
 	count = le64_to_cpu(block.slot.count);
 	if (count >= entry.count)
 		return 0;
 	if (count != le64_to_cpu(record->old_count)) {
-		pr_err("minigfs: replay failed: slot %u has count %llu, but the journal of node %u expects %llu\n",
+		pr_err("minigfs: replay failed: data slot %u has update count %llu, but the journal of node %u expects %llu\n",
 		       entry.slot, count, fs->nodeids[index], le64_to_cpu(record->old_count));
 		return -EUCLEAN;
 	}
 	return minigfs_write_data_slot(fs, index, &entry) ?: 1;
 }
 
-/* Replay journal @index idempotently, and store its last sequence number in @head. */
+/*
+ * Replay journal @index. Store the journal's last sequence number in @head, the number of records
+ * found in @count, and the number of those that had not been applied before in @applied.
+ */
 static int minigfs_replay_journal(struct minigfs *fs, u32 index, u64 *head, u32 *count,
 				  u32 *applied)
 {
@@ -161,8 +168,8 @@ static int minigfs_replay_journal(struct minigfs *fs, u32 index, u64 *head, u32 
 	*count = 0;
 	*applied = 0;
 	for (*head = tail; *head < tail + fs->journal_blocks; ++*head) {
-		ret = minigfs_read(fs, minigfs_journal_record_lba(fs, index, *head + 1),
-				   MINIGFS_RECORD, index, &block);
+		ret = minigfs_read_block(fs, minigfs_journal_record_lba(fs, index, *head + 1),
+					 MINIGFS_RECORD, index, &block);
 		if (ret && ret != -EUCLEAN)
 			return ret;
 		if (ret || !minigfs_journal_record_is_valid(fs, header, &block.record, *head + 1))
@@ -206,12 +213,12 @@ static int minigfs_journal_open(struct minigfs *fs)
 	if (err)
 		return err;
 	fs->mounted = true;
-	pr_info("minigfs: node %u has mounted journal %d at transaction %llu\n",
+	pr_info("minigfs: node %u has mounted the filesystem with journal %d (last transaction: %llu)\n",
 		fs->self.nodeid, fs->jid, fs->head);
 	return 0;
 }
 
-/* Write the committed transactions to the slot table and advance the journal tail. */
+/* Write the committed transactions to their data slots and advance the journal tail. */
 static int minigfs_writeback(struct minigfs *fs)
 {
 	u32 i;
@@ -229,7 +236,7 @@ static int minigfs_writeback(struct minigfs *fs)
 	return minigfs_journal_write_state(fs, MINIGFS_DIRTY);
 }
 
-/* Choose the next slot, round-robin over the ranges that this node owns. */
+/* Choose the data slot for the next transaction, round-robin over the loaded ranges. */
 static u32 minigfs_pick_next_data_slot(struct minigfs *fs)
 {
 	u32 slots = fs->nr_journals * fs->range_slots;
@@ -262,8 +269,8 @@ int minigfs_commit_transaction(struct minigfs *fs)
 	block.record.new_count = cpu_to_le64(entry->count);
 	block.record.value = cpu_to_le64(entry->value);
 	block.record.slot = cpu_to_le32(entry->slot);
-	err = minigfs_write(fs, minigfs_journal_record_lba(fs, fs->jid, entry->seq),
-			    MINIGFS_RECORD, fs->jid, &block, REQ_FUA);
+	err = minigfs_write_block(fs, minigfs_journal_record_lba(fs, fs->jid, entry->seq),
+				  MINIGFS_RECORD, fs->jid, &block, REQ_FUA);
 	if (err)
 		return err;
 	fs->head = entry->seq;
@@ -280,14 +287,15 @@ static int minigfs_load_slot_range(struct minigfs *fs, u32 index)
 	int err;
 
 	for (slot = index * fs->range_slots; slot < (index + 1) * fs->range_slots; slot++) {
-		err = minigfs_read(fs, minigfs_data_slot_lba(fs, slot), MINIGFS_SLOT, slot, &block);
+		err = minigfs_read_block(fs, minigfs_data_slot_lba(fs, slot),
+					 MINIGFS_SLOT, slot, &block);
 		if (err)
 			return err;
 		fs->slot_cache[slot].count = le64_to_cpu(block.slot.count);
 		fs->slot_cache[slot].value = le64_to_cpu(block.slot.value);
 	}
 	set_bit(index, fs->loaded_ranges);
-	/* Continue the workload in this range, whose slots have not been updated lately. */
+	/* Direct the next transactions to the range that was just loaded. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
@@ -306,13 +314,13 @@ static int minigfs_range_write_owner(struct minigfs *fs, u32 index,
 	minigfs_owner_from_identity(&block->range.writer, &fs->self);
 	le64_add_cpu(&block->range.version, 1);
 	clear_bit(index, fs->loaded_ranges);
-	return minigfs_write(fs, minigfs_range_lba(fs, index), MINIGFS_RANGE,
-			     index, block, REQ_PREFLUSH | REQ_FUA);
+	return minigfs_write_block(fs, minigfs_range_lba(fs, index), MINIGFS_RANGE,
+				   index, block, REQ_PREFLUSH | REQ_FUA);
 }
 
 /*
- * Load the slot ranges that this node owns. If the range that mkfs assigned to this node is free,
- * take ownership of that range first.
+ * Read the data slots of the ranges that this node owns into the cache. If the range that mkfs
+ * assigned to this node is free, take ownership of that range first.
  */
 int minigfs_claim_and_load_ranges(struct minigfs *fs)
 {
@@ -324,14 +332,14 @@ int minigfs_claim_and_load_ranges(struct minigfs *fs)
 		block = &fs->ranges[i];
 		if (test_bit(i, fs->loaded_ranges))
 			continue;
-		err = minigfs_read(fs, minigfs_range_lba(fs, i), MINIGFS_RANGE, i, block);
+		err = minigfs_read_block(fs, minigfs_range_lba(fs, i), MINIGFS_RANGE, i, block);
 		if (!err && i == fs->jid && !block->range.owner.nodeid)
 			err = minigfs_range_write_owner(fs, i, &fs->self);
 		if (err || !minigfs_owner_is_self(fs, &block->range.owner))
 			continue;
 		err = minigfs_load_slot_range(fs, i);
 		if (!err)
-			pr_info("minigfs: node %u now owns slots %u to %u\n",
+			pr_info("minigfs: node %u now owns data slots %u to %u\n",
 				fs->self.nodeid, i * fs->range_slots,
 				(i + 1) * fs->range_slots - 1);
 	}
@@ -397,7 +405,7 @@ static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 			fs->self.nodeid, home->nodeid);
 	} else {
 		atomic64_inc(&fs->stats.adopted);
-		pr_info("minigfs: node %u has adopted the slots of node %u\n",
+		pr_info("minigfs: node %u has adopted the data slots of node %u\n",
 			fs->self.nodeid, fs->nodeids[index]);
 	}
 	return 0;
@@ -451,7 +459,7 @@ static int minigfs_return_ranges_to_rejoined_nodes(struct minigfs *fs)
 		if (err)
 			return err;
 		atomic64_inc(&fs->stats.returned);
-		pr_info("minigfs: node %u returned adopted slots to node %u, which has rejoined\n",
+		pr_info("minigfs: node %u returned the adopted data slots to node %u, which has rejoined\n",
 			fs->self.nodeid, home->nodeid);
 	}
 	return 0;
@@ -465,7 +473,7 @@ static int minigfs_check_range_owners(struct minigfs *fs)
 	for_each_set_bit(i, fs->loaded_ranges, fs->nr_journals) {
 		if (minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
 			continue;
-		pr_err("minigfs: node %u: the owner of range %u changed unexpectedly\n",
+		pr_err("minigfs: node %u: the owner of data slot range %u changed unexpectedly\n",
 		       fs->self.nodeid, i);
 		return -EUCLEAN;
 	}

@@ -4,17 +4,17 @@
  * one step: a stage of recovery, one transaction, or the unmount.
  *
  * The callbacks do no I/O. stop() prevents the next step; if a step is running, the work item
- * completes the stop when that step ends. start() saves the change and queues the work item. Only
- * ended() waits: when it returns, no I/O is in flight and none can start.
+ * completes the stop when that step ends. start() copies the member list and queues the work item.
+ * Only ended() waits: when it returns, no I/O is in flight and none can start.
  *
- * When start() is called, all members have stopped and departed members can no longer write. One
- * member, the recoverer, can therefore replay their journals without a lock. By finish(), that
- * recovery is complete.
+ * When start() is called, all members have stopped and departed members can no longer write. All
+ * members choose the same member, the recoverer, to replay the departed members' journals, so the
+ * replay needs no lock. The replay is complete when finish() is called.
  */
 #include <linux/sched/mm.h>
 #include "minigfs.h"
 
-/* How often a node that owns no slot range checks whether a range has been assigned to it. */
+/* How often a node that owns no data slots checks whether it has been assigned a range. */
 #define MINIGFS_POLL_MS		100
 
 void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase)
@@ -152,7 +152,8 @@ static void minigfs_on_ended(struct vcs_listener *listener, int error)
 		pr_warn("minigfs: node %u was evicted; writes are disabled, unmount required\n",
 			fs->self.nodeid);
 	else
-		pr_err("minigfs: cannot join the group: error %d; see vcsctl log\n", error);
+		pr_err("minigfs: this node cannot join the filesystem's group: error %d; see vcsctl log\n",
+		       error);
 }
 
 const struct vcs_listener_ops minigfs_listener_ops = {
@@ -201,7 +202,7 @@ static bool minigfs_work_end(struct minigfs *fs, enum minigfs_phase old_phase,
 	fs->busy = false;
 	stopped = fs->stop_pending;
 	fs->stop_pending = false;
-	if (fs->phase == old_phase) {	/* keep a phase that an eviction has set */
+	if (fs->phase == old_phase) {	/* do not overwrite MINIGFS_EVICTED */
 		if (err && err != -EINTR)
 			minigfs_set_phase_locked(fs, MINIGFS_FAILED);
 		else if (closing)
@@ -251,8 +252,8 @@ static int minigfs_do_io_for_phase(struct minigfs *fs, enum minigfs_phase phase,
 }
 
 /* Do the I/O for @phase and report the result to the core. Returns true if more work remains. */
-static bool minigfs_run_phase(struct minigfs *fs, enum minigfs_phase phase,
-			      bool closing, unsigned int *delay_ms)
+static bool minigfs_run_work_step(struct minigfs *fs, enum minigfs_phase phase,
+				  bool closing, unsigned int *delay_ms)
 {
 	struct vcs_recovery_id recovery = fs->recovery;
 	unsigned int noio;
@@ -288,7 +289,7 @@ void minigfs_work(struct work_struct *work)
 	bool closing;
 
 	if (minigfs_work_begin(fs, &phase, &closing))
-		more = minigfs_run_phase(fs, phase, closing, &delay_ms);
+		more = minigfs_run_work_step(fs, phase, closing, &delay_ms);
 	if (closing)
 		complete_all(&fs->unmounted);
 	else if (more || READ_ONCE(fs->unmounting))

@@ -77,7 +77,7 @@ err_close:
 	return err;
 }
 
-static void minigfs_free_tables(struct minigfs *fs)
+static void minigfs_free_caches(struct minigfs *fs)
 {
 	kvfree(fs->ranges);
 	kvfree(fs->journals);
@@ -85,7 +85,7 @@ static void minigfs_free_tables(struct minigfs *fs)
 	bitmap_free(fs->loaded_ranges);
 }
 
-static int __init minigfs_alloc_tables(struct minigfs *fs)
+static int __init minigfs_alloc_caches(struct minigfs *fs)
 {
 	u32 n = fs->nr_journals;
 
@@ -95,7 +95,7 @@ static int __init minigfs_alloc_tables(struct minigfs *fs)
 	fs->ranges = kvcalloc(n, sizeof(*fs->ranges), GFP_KERNEL);
 	if (fs->loaded_ranges && fs->slot_cache && fs->journals && fs->ranges)
 		return 0;
-	minigfs_free_tables(fs);
+	minigfs_free_caches(fs);
 	return -ENOMEM;
 }
 
@@ -182,16 +182,16 @@ static int __init minigfs_init(void)
 	err = minigfs_open_device(fs);
 	if (err)
 		goto err_free;
-	err = minigfs_alloc_tables(fs);
+	err = minigfs_alloc_caches(fs);
 	if (err)
 		goto err_close;
 	err = minigfs_read_journal_nodeids(fs);
 	if (err)
-		goto err_tables;
+		goto err_caches;
 	minigfs_mounted = fs;
 	err = minigfs_sysfs_add(fs);
 	if (err)
-		goto err_tables;
+		goto err_caches;
 	err = minigfs_register_listener(fs);
 	if (err)
 		goto err_stats;
@@ -199,8 +199,8 @@ static int __init minigfs_init(void)
 
 err_stats:
 	minigfs_sysfs_del(fs);
-err_tables:
-	minigfs_free_tables(fs);
+err_caches:
+	minigfs_free_caches(fs);
 err_close:
 	minigfs_bdev_close(&fs->bdev, fs);
 err_free:
@@ -209,7 +209,7 @@ err_free:
 }
 module_init(minigfs_init);
 
-/* Have the work item close the journal, unless I/O is disabled, and then block all further I/O. */
+/* Make the work item close the journal if it may still do I/O. Then forbid all further I/O. */
 static void minigfs_unmount(struct minigfs *fs)
 {
 	spin_lock(&fs->lock);
@@ -223,7 +223,7 @@ static void minigfs_unmount(struct minigfs *fs)
 	spin_unlock(&fs->lock);
 	cancel_delayed_work_sync(&fs->work);
 	if (fs->mounted)
-		pr_warn("minigfs: node %u: unclean unmount; another node will replay the journal\n",
+		pr_warn("minigfs: node %u: unclean unmount; another node will replay this node's journal\n",
 			fs->self.nodeid);
 	else if (fs->self.nodeid)
 		pr_info("minigfs: node %u has unmounted\n", fs->self.nodeid);
@@ -239,7 +239,7 @@ static void __exit minigfs_exit(void)
 		vcs_listener_withdraw(&fs->listener);
 	vcs_unregister_listener(&fs->listener);
 	minigfs_sysfs_del(fs);
-	minigfs_free_tables(fs);
+	minigfs_free_caches(fs);
 	minigfs_bdev_close(&fs->bdev, fs);
 	minigfs_free(fs);
 }

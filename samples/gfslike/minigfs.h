@@ -3,8 +3,8 @@
  * minigfs: a sample consumer with the journaling and recovery of a cluster filesystem.
  *
  * The module supports one mount. A single work item does all disk I/O, one block at a time, so no
- * I/O is in flight while the work item is idle. The listener callbacks only record membership
- * changes, and start or stop the work item; see listener.c.
+ * I/O is in flight while the work item is idle. The listener callbacks only copy the new
+ * member list, and start or stop the work item; see listener.c.
  *
  * Locking: fs->lock protects the five fields that follow the lock. The other mutable fields, except
  * for the statistics, belong to the work item and may be accessed elsewhere only while the work
@@ -34,7 +34,7 @@ enum minigfs_phase {
 	/* The mount never returns to normal operation from the phases below. */
 	MINIGFS_SPECTATOR,	/* this node has no journal */
 	MINIGFS_FAILED,		/* withdrawn after an I/O error or corruption */
-	MINIGFS_EVICTED,	/* the node was evicted, or the listener was rejected */
+	MINIGFS_EVICTED,	/* this node was evicted, or could not join the group */
 	MINIGFS_UNMOUNTED,
 };
 
@@ -44,13 +44,13 @@ struct minigfs_identity {
 	u32 nodeid;
 };
 
-/* The contents of a slot. Caching is safe because only this node may write the slot. */
+/* A cached data slot. The copy stays valid because only this node may write the data slot. */
 struct minigfs_cached_slot {
 	u64 count;
 	u64 value;
 };
 
-/* A transaction that is committed to the journal but not yet written to the slot table. */
+/* A transaction that is committed to the journal but not yet written to its data slot. */
 struct minigfs_pending {
 	u64 seq;
 	u64 count;
@@ -132,10 +132,10 @@ void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase);
  * io.c: synchronous single-block I/O. These return 0, -ESHUTDOWN if the phase forbids I/O, -EUCLEAN
  * if a block fails validation, or the block layer's error.
  */
-int minigfs_read(struct minigfs *fs, u64 block, enum minigfs_kind kind,
-		 u32 index, union minigfs_block *to);
-int minigfs_write(struct minigfs *fs, u64 block, enum minigfs_kind kind,
-		  u32 index, union minigfs_block *from, blk_opf_t flags);
+int minigfs_read_block(struct minigfs *fs, u64 block, enum minigfs_kind kind,
+		       u32 index, union minigfs_block *to);
+int minigfs_write_block(struct minigfs *fs, u64 block, enum minigfs_kind kind,
+			u32 index, union minigfs_block *from, blk_opf_t flags);
 int minigfs_read_super(struct minigfs *fs);
 /* Wait for in-flight I/O. The caller must have set a phase that forbids new I/O. */
 void minigfs_io_drain(struct minigfs *fs);
@@ -171,9 +171,12 @@ static inline u64 minigfs_total_blocks(const struct minigfs *fs)
 int minigfs_journal_close(struct minigfs *fs);
 int minigfs_commit_transaction(struct minigfs *fs);
 int minigfs_claim_and_load_ranges(struct minigfs *fs);
-/* Between start() and finish(): recover the journals and ranges of departed members. */
+/*
+ * After start(): write back this node's transactions. On the recoverer, also replay the journals
+ * and reassign the ranges of departed members.
+ */
 int minigfs_recover(struct minigfs *fs);
-/* After finish(): open the local journal and load the local ranges. */
+/* After finish(): open this node's journal, return adopted ranges, and load the owned ranges. */
 int minigfs_open_journal_and_ranges(struct minigfs *fs);
 /* Read all journal headers and range blocks. */
 int minigfs_read_metadata(struct minigfs *fs);

@@ -4,15 +4,17 @@
  * must match it.
  *
  * The disk consists of 512-byte blocks, which are written atomically. All fields are little-endian.
- * Each block has a CRC-32 (as in zlib) of its contents, computed with @crc set to zero. With N
- * journals, B records per journal and S slots per range, the layout is:
+ * Each block has a CRC-32 (as in zlib) of its contents, computed with @crc set to zero. The data
+ * consists of data slots (unrelated to the slots of a VCS group), each one block that transactions
+ * update. A range is a run of consecutive data slots that has one owner. With N journals, B records
+ * per journal and S data slots per range, the layout is:
  *
  *	block			contents
  *	0			superblock, written only by mkfs
  *	1 + i			header of journal i
  *	1 + N + i		range block i, which names the owner of the slots in range i
- *	1 + 2N + i B + q	record of journal i; sequence number s is at q = s % B
- *	1 + 2N + N B + s	slot s, which belongs to range s / S
+ *	1 + 2N + i B + q	record of journal i; sequence number n is at q = n % B
+ *	1 + 2N + N B + s	data slot s, which belongs to range s / S
  *
  * mkfs assigns journal i and range i to one node, their home node. The permitted writers are:
  *
@@ -47,7 +49,7 @@ enum minigfs_kind {
 struct minigfs_head {
 	__le32 magic;
 	__le32 kind;
-	__le32 index;		/* journal, range or slot number */
+	__le32 index;		/* journal, range or data slot number */
 	__le32 crc;
 };
 
@@ -79,7 +81,7 @@ struct minigfs_journal {
 	__le32 state;
 	struct minigfs_owner owner;
 	struct minigfs_owner recoverer;
-	__le64 tail;		/* last sequence number written back to the slot table */
+	__le64 tail;		/* last sequence number written back to a data slot */
 	__le64 version;		/* incremented on each write of this header */
 };
 
@@ -90,7 +92,7 @@ struct minigfs_range {
 	__le64 version;
 };
 
-/* A transaction. It is committed once this record is on disk. */
+/* The journal record of one transaction, which is committed once the record is on disk. */
 struct minigfs_record {
 	struct minigfs_head head;
 	struct minigfs_owner owner;

@@ -28,8 +28,8 @@ static void print_help(FILE *to)
 {
 	fprintf(to, "usage: mkfs.minigfs [-n ID,ID,...] [-b BLOCKS] [-s SLOTS] DEVICE\n"
 		    "  -n, --nodes    node IDs to create journals for (default 1,2,3)\n"
-		    "  -b, --blocks   records per journal (default 128)\n"
-		    "  -s, --slots    slots per node (default 32)\n");
+		    "  -b, --blocks   transaction records per journal (default 128)\n"
+		    "  -s, --slots    data slots per node (default 32)\n");
 }
 
 static int write_block(const struct layout *layout, __u64 at, enum minigfs_kind kind,
@@ -67,7 +67,7 @@ static int write_journals_and_ranges(const struct layout *layout)
 	return ret;
 }
 
-/* Write empty records. Their sequence number, 0, is never valid, so a replay stops there. */
+/* Fill the journals with records of sequence number 0, which a replay treats as the end. */
 static int write_empty_journal_records(const struct layout *layout)
 {
 	__u64 at = 1 + 2 * layout->nr_journals;

@@ -44,7 +44,7 @@ static ssize_t phase_show(minigfs_attr_ptr attr, struct module_kobject *mk, char
 
 static struct module_attribute phase_attr = __ATTR_RO(phase);
 
-/* The number of slots that this node currently owns. */
+/* The number of data slots that this node currently owns. */
 static ssize_t slots_show(minigfs_attr_ptr attr, struct module_kobject *mk, char *buf)
 {
 	struct minigfs *fs = minigfs_mounted;

@@ -56,7 +56,7 @@ static int address_release(void)
 }
 
 /* Nothing to stop: the address does not move until the current holder has left or is fenced. */
-static void on_stop(struct vcs_listener *listener, void *arg)
+static void on_group_stop(struct vcs_listener *listener, void *arg)
 {
 	(void)arg;
 	vcs_listener_stopped(listener);
@@ -64,7 +64,10 @@ static void on_stop(struct vcs_listener *listener, void *arg)
 
 static void acquire_or_release_address(struct vcs_listener *listener, bool is_owner)
 {
-	/* Stay dirty while the address may be configured, so that a crash gets this node fenced. */
+	/*
+	 * Mark the listener dirty while the address may be configured, so that this node is fenced
+	 * if the program crashes and is not restarted.
+	 */
 	if (is_owner)
 		vcs_listener_set_dirty(listener, true);
 	if (is_owner ? address_acquire() : address_release()) {
@@ -76,7 +79,8 @@ static void acquire_or_release_address(struct vcs_listener *listener, bool is_ow
 		vcs_listener_set_dirty(listener, false);
 }
 
-static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
+static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
+			   void *arg)
 {
 	const struct vcs_group_member *oldest = change->members;
 	static int was_owner = -1;
@@ -94,9 +98,9 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	vcs_listener_done(listener, change->id, 0);
 }
 
-static void on_ended(struct vcs_listener *listener, int error, void *evicted)
+static void on_listener_ended(struct vcs_listener *listener, int error, void *evicted)
 {
-	/* A rejected listener has never started, so it has no address to release. */
+	/* Any error but an eviction means that the join failed; no address was acquired. */
 	if (error != -ECONNABORTED)
 		errx(1, "cannot join the group: %s", vcs_listener_error(listener)->text);
 	*(bool *)evicted = true;
@@ -108,7 +112,8 @@ int main(int argc, char **argv)
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
 	};
 	static const struct vcs_listener_ops ops = {
-		.size = sizeof(ops), .stop = on_stop, .start = on_start, .ended = on_ended,
+		.size = sizeof(ops), .stop = on_group_stop, .start = on_group_start,
+		.ended = on_listener_ended,
 	};
 	struct pollfd fds[2] = { { .events = POLLIN }, { .events = POLLIN } };
 	char name[VCS_LISTENER_NAME_MAX + 1];

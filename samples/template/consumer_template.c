@@ -30,7 +30,7 @@ static void template_start(struct vcs_listener *listener,
 		pr_info("new group: recovering all slots\n");
 	for (i = 0; i < change->nr_failed; i++) {
 		m = &change->failed[i];
-		pr_info("recovering slot %u of %s\n", m->slot, m->hostname);
+		pr_info("recovering slot %u of failed member %s\n", m->slot, m->hostname);
 	}
 	for (i = 0; i < change->nr_members; i++) {
 		m = &change->members[i];
@@ -49,13 +49,13 @@ static void template_finish(struct vcs_listener *listener)
 static void template_cluster_changed(struct vcs_listener *listener,
 				     bool quorate)
 {
-	/* Without quorum, do not acknowledge work to clients. */
+	/* Without quorum, do not report any request as completed to your clients. */
 	pr_info("the cluster is %s\n", quorate ? "quorate" : "not quorate");
 }
 
 static void template_ended(struct vcs_listener *listener, int error)
 {
-	/* End all I/O and discard cached state before unregistering. */
+	/* Stop all I/O and discard cached state before unregistering. */
 	pr_warn("listener ended with error %d\n", error);
 	vcs_unregister_listener(listener);
 
@@ -93,7 +93,7 @@ module_init(template_init);
 
 static void __exit template_exit(void)
 {
-	/* End all I/O first, because after a clean leave no member recovers this node's state. */
+	/* Complete all I/O first: after a clean leave, no member recovers this node's work. */
 	vcs_unregister_listener(&template_listener);
 }
 module_exit(template_exit);

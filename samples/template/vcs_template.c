@@ -56,7 +56,7 @@ static void template_publish_view(struct work_struct *work)
 	get_random_bytes(&update.uuid, sizeof(update.uuid));
 	err = vcs_publish_view(t->cluster, &update, NULL);
 	if (err) {
-		vcs_join_failed(t->cluster, err, "the core rejected the view");
+		vcs_join_failed(t->cluster, err, "the VCS core rejected the first view");
 		return;
 	}
 	vcs_set_quorate(t->cluster, &update.uuid, update.generation, true, "single-node cluster");

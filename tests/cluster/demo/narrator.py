@@ -15,10 +15,11 @@ NEW_RING = r'\[QUORUM\] Members\[\d+\]: (\d+ .*)'
 MESSAGES = {
     'kernel': (
         (r'minigfs: node \d+ has mounted', 'mounts the shared disk'),
-        (r'minigfs: node \d+ now owns slots (\d+) to (\d+)', 'now owns slots {1} to {2}'),
+        (r'minigfs: node \d+ now owns data slots (\d+) to (\d+)', 'now owns slots {1} to {2}'),
         (r'minigfs: node \d+ replayed the journal of node (\d+): (.*)',
          'replayed the journal of node{1}: {2}'),
-        (r'minigfs: node \d+ has adopted the slots of node (\d+)', 'adopts the slots of node{1}'),
+        (r'minigfs: node \d+ has adopted the data slots of node (\d+)',
+         'adopts the slots of node{1}'),
         (r'gfs2: fsid=\S+: first mount done', 'is the first to mount GFS2'),
         (r'jid=(\d): Replaying journal', 'replays GFS2 journal {1}'),
         (r'dlm: \S+: dlm_recover \d+ generation \d+ done', 'has completed DLM lock recovery'),

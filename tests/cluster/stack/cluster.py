@@ -103,7 +103,7 @@ class Cluster:
         since = self.lab.cursor()
         self.parallel(lambda node: node.mount(**parameters), nodeids)
         for node in self.select(nodeids):
-            node.wait_kernel_message(f'node {node.nodeid} now owns slots', since)
+            node.wait_kernel_message(f'node {node.nodeid} now owns data slots', since)
 
     def start(self, **parameters):
         """Form the cluster and have all nodes write to minigfs. Returns self."""
@@ -152,8 +152,9 @@ class Cluster:
         return self.lab.events.find('replayed the journal', source='kernel', since=since)
 
     def wait_slots_adopted(self, nodeid, since, timeout=60):
-        return self.lab.wait_for(rf'minigfs: node (\d+) has adopted the slots of node {nodeid}\b',
-                                 None, 'kernel', since, timeout)
+        return self.lab.wait_for(
+            rf'minigfs: node (\d+) has adopted the data slots of node {nodeid}\b',
+            None, 'kernel', since, timeout)
 
     def wait_recovered(self, nodeid, since, timeout=60):
         """Wait until a node is fenced, its journal is replayed and its slots are adopted.
