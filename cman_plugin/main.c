@@ -376,7 +376,7 @@ static int join_get_key(struct vcs_cluster *cluster, const struct cman_join_opts
 	if (cman_key_is_usable(key))
 		return 0;
 	return join_fail(cluster, -EINVAL,
-			 "the key contains only zeros; generate one with vcsctl cluster create");
+			 "the cluster key contains only zeros; generate one with vcsctl cluster create");
 }
 
 static int join_fail_with_engine_error(struct vcs_cluster *cluster,

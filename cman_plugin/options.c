@@ -341,7 +341,7 @@ static int check_duplicate_peers(struct cman_parser *p)
 						       peers[i].nodeid);
 			if (address_is_set_and_equal(&peers[i].addr[0], &peers[j].addr[0]))
 				return set_parse_error(p,
-						       "\"peers=\": entries %u and %u have the same address",
+						       "\"peers=\": the peers at positions %u and %u have the same address",
 						       j + 1, i + 1);
 		}
 	}

@@ -108,11 +108,11 @@ static void fence_complete_as_failed_locked(struct reserve_ctx *ctx, struct rese
 {
 	for (u32 i = 0; i < VCS_DISKS_MAX; i++) {
 		if (fence->preempt.disks[i].state == RESERVE_PREEMPT_UNREAD)
-			return fence_complete(fence, VCS_FENCE_FAILED, "%s does not respond",
+			return fence_complete(fence, VCS_FENCE_FAILED, "disk %s does not respond",
 					      ctx->disks[i].name);
 		if (fence->preempt.disks[i].state == RESERVE_PREEMPT_NO_KEY)
 			return fence_complete(fence, VCS_FENCE_FAILED,
-					      "the node has no key on %s to preempt, so its writes may still be in flight",
+					      "the node has no key on %s to preempt, so its writes cannot be aborted",
 					      ctx->disks[i].name);
 	}
 	fence_complete(fence, VCS_FENCE_FAILED,

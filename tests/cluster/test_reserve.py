@@ -69,7 +69,7 @@ def test_preemption_without_a_reply_does_not_complete_the_fence(lab):
 
     lab.loop.spawn(interrupt_preemption)
     start = fence_node_with_delayed_write(lab, cluster, 2 * PATH_TIMEOUT)
-    cluster.wait_logged(1, 'fence-result 3 .*writes may still be in flight', start)
+    cluster.wait_logged(1, 'fence-result 3 .*writes cannot be aborted', start)
     lab.sleep(10)
     assert not cluster.find_log_time(1, 'fence-complete 3', start)
     cluster.wait_all_paths(1, 2)

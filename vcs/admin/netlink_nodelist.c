@@ -40,7 +40,7 @@ static const struct {
 	{ -EAFNOSUPPORT,
 	  "ADDRESS: must be unicast and, on link 0, in the same family as the other nodes" },
 	{ -ERANGE, "FAILURE_TIMEOUT_MS: must be at least three heartbeat intervals" },
-	{ -ENOKEY, "CLUSTER: has no key, because it was joined with auth=none" },
+	{ -ENOKEY, "CLUSTER: has no cluster key, because this node joined with auth=none" },
 	{ -EPROTONOSUPPORT,
 	  "a member cannot save this nodelist to disk; upgrade that node and start its VCS systemd unit"
 	},
@@ -354,7 +354,7 @@ static char *copy_disk_list(struct genl_info *info)
 		return disks;
 	kfree(disks);
 	return ERR_PTR(vcs_nl_error(info->extack, attr, -EINVAL,
-				    "DISKS: has an invalid or duplicate entry, or no active disk"));
+				    "DISKS: lists an invalid or duplicate disk, or no active disk"));
 }
 
 static int nodelist_mark_stored(struct genl_info *info, char **disks)

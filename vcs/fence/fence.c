@@ -117,7 +117,7 @@ static void add_pending_fence_locked(struct vcs_cluster *cluster, u32 nodeid,
 	struct vcs_fence_list *list = &cluster->fences->list;
 
 	if (!vcs_fence_list_add(list, nodeid, incarnation, order, reason))
-		fence_list_mark_incomplete_locked(cluster, "too many entries in the fence list");
+		fence_list_mark_incomplete_locked(cluster, "this node's copy of the list is full");
 }
 
 static void add_fences_for_failed_nodes_locked(struct vcs_cluster *cluster,
@@ -401,7 +401,7 @@ static void fence_apply_state_msg_locked(struct vcs_cluster *cluster, const stru
 	strscpy(entry.method, msg->method, sizeof(entry.method));
 	strscpy(entry.reason, msg->reason, sizeof(entry.reason));
 	if (!vcs_fence_list_import_entry(list, &entry))
-		fence_list_mark_incomplete_locked(cluster, "too many entries in the fence list");
+		fence_list_mark_incomplete_locked(cluster, "this node's copy of the list is full");
 	fence_notify_changes_locked(cluster);
 }
 

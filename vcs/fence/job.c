@@ -245,7 +245,7 @@ static bool job_begin_method(struct vcs_fence_job *job)
 		vcs_fence_method_put(method);
 		fence_job_set_result(job, VCS_FENCE_UNKNOWN,
 				     err == -ESRCH ? "no fence daemon is running" :
-						     "the fence method rejected the request");
+						     "the fence method could not start the attempt");
 		return false;
 	}
 	job->method = method;

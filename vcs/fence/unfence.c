@@ -344,7 +344,7 @@ static void request_peer_fence_if_disk_lost_locked(struct vcs_cluster *cluster, 
 	    boottime_ms() - since_ms >= DISKS_LOST_MS &&
 	    vcs_is_quorate_without_node_locked(cluster, nodeid))
 		vcs_request_member_fence_locked(cluster, nodeid, &msg->incarnation,
-						"lost access to a disk that other members can still access");
+						"the node lost access to a disk that other members can still access");
 }
 
 void vcs_fence_receive_alive_msg_locked(struct vcs_cluster *cluster, u32 from,

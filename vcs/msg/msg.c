@@ -453,7 +453,7 @@ void vcs_sync_apply_view_locked(struct vcs_cluster *cluster, const struct vcs_vi
 
 static void sync_complete_transfer_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
-	const char *reason = "it overflowed on another member";
+	const char *reason = "another member's copy of the list overflowed";
 	const struct vcs_sync *sync = cluster->sync;
 	const struct vcs_msg_handler *const *handler;
 
