@@ -110,7 +110,8 @@ def test_disk_list_change_is_rolled_back_if_a_member_cannot_apply_it(lab):
     assert 'only active disk' in host.run('! vcsctl disk remove /dev/mapper/disk1 2>&1')
 
     reserve.kill_and_wait(cluster.pathd[3])
-    assert '3 has not registered its key' in host.run(f'! vcsctl disk add {DISK_2} 2>&1', 70)
+    assert '3 has not registered its reservation key' in host.run(
+        f'! vcsctl disk add {DISK_2} 2>&1', 70)
     assert 'waiting for vcs-pathd' in lab.hosts[3].run('exec vcsctl log')
     assert listed_disks(lab.hosts[3]) == [first]
     lab.poll(lambda: not cluster.san.keys(2), 5)

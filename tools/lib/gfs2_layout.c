@@ -164,7 +164,7 @@ static const char *record_journal_inode(const struct gfs2_dirent *entry, const c
 		layout->nr_journals++;
 		return NULL;
 	}
-	return "the journal index has too many journals or an unknown entry";
+	return "the journal index has too many journals or an unknown directory entry";
 }
 
 const char *layout_read(struct layout *layout, struct disk *disk)

@@ -340,7 +340,7 @@ void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame 
 	if (list->refuse_ms && !node->sm.reconfig.stored && digest == conf_digest(&list->conf)) {
 		list->refuse_ms = now + 2 * PERIOD_MS;
 		log_nodelist_status(node,
-				    "waiting to be added to the nodelist; check the vcs-corosyncd log on a member");
+				    "this node is waiting to be added to the nodelist; check the vcs-corosyncd log on a member");
 	}
 	if (index == CMAN_NO_INDEX ||
 	    cman_member_incarnation(&node->sm, nodeid) != frame->incarnation)
@@ -415,14 +415,14 @@ static void log_proposal_result(struct node *node, int err)
 					 members_lacking_version(sm, sm->config.nodes.version),
 					 "to store the nodelist");
 	else if (err == -ENOLINK && sm->config.two_node && cman_set_weight(sm->members) == 1)
-		log_nodelist_status(node, "nodelist change is waiting for the second node; %s",
-				    "if that node is permanently gone, see FILES in vcs-corosyncd(8)");
+		log_nodelist_status(node,
+				    "nodelist change is waiting for the second node; if that node is permanently gone, see FILES in vcs-corosyncd(8)");
 	else if (err == -ENOLINK)
-		log_nodelist_status(node, "nodelist change is waiting for more nodes to join: %s",
-				    "the members are not a majority of corosync's nodelist");
+		log_nodelist_status(node,
+				    "nodelist change is waiting for more nodes to join: the members are not a majority of corosync's nodelist");
 	else
-		log_nodelist_status(node, "cannot apply corosync's nodelist: %s",
-				    "check quorum_votes and two_node in corosync.conf");
+		log_nodelist_status(node,
+				    "cannot apply corosync's nodelist: check quorum_votes and two_node in corosync.conf");
 }
 
 /* Propose the next nodelist. Called once all members have the same nodelist in corosync.conf. */
@@ -467,8 +467,8 @@ static bool nodelist_needs_change(struct node *node)
 		log_nodelist_status(node, "keeping the current nodelist: %s", reason);
 	else if (!nodelist_compute_next(&next, &config->nodes, &node->sync.conf, node->sm.all))
 		log_nodelist_status(node,
-				    "keeping the current nodelist: a cluster can use at most %u node IDs %s",
-				    CMAN_NODES_MAX, "over its lifetime");
+				    "keeping the current nodelist: a cluster can use at most %u node IDs over its lifetime",
+				    CMAN_NODES_MAX);
 	else if (cman_is_joint_config(&config->nodes) || nodelist_differs(&next, config))
 		return true;
 	else if (node->last_status[0])

@@ -116,6 +116,7 @@ void handover_exec(struct handover *h, const char *cluster, const int *fds, size
 	}
 	log_text(LOG_ERR, "cannot hand over to %s, continuing with the running daemon: %s",
 		 exe_path,
-		 h->failed ? "out of memory" : "the new binary failed to run or to load the state");
+		 h->failed ? "out of memory" :
+			     "the new binary failed to run or to load the running daemon's state");
 	fclose(h->file);
 }

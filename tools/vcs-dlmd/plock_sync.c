@@ -492,7 +492,7 @@ static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dl
 		 "%s: process %u might still hold POSIX locks on inode %llu after closing the file: /proc/locks %s",
 		 ps->ls_name, close->pid, close->number,
 		 yes + no >= 2 ? "does not distinguish the holders of shared locks" :
-				 "cannot be read in time");
+				 "could not be read in time");
 	return true;
 }
 

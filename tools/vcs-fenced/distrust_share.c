@@ -55,7 +55,8 @@ static struct announcement *announcements;
 static void log_join_error(struct announcement *announcement, const struct vcs_error *e)
 {
 	if (!announcement->error_logged)
-		log_text(LOG_ERR, "%s: cannot announce a distrusted fence device: %s",
+		log_text(LOG_ERR,
+			 "%s: cannot report a distrusted fence device to the other nodes: %s",
 			 announcement->cluster, e->text);
 	announcement->error_logged = true;
 }
@@ -138,7 +139,8 @@ static void announce_distrust(struct loop *loop, const char *cluster, const char
 	if (!announcement) {
 		announcement = calloc(1, sizeof(*announcement));
 		if (!announcement) {
-			log_text(LOG_ERR, "%s: cannot announce a distrusted fence device: %m",
+			log_text(LOG_ERR,
+				 "%s: cannot report a distrusted fence device to the other nodes: %m",
 				 cluster);
 			return;
 		}

@@ -398,7 +398,7 @@ static bool image_was_replaced(const struct shared_mounts *shared, const char *n
 		return false;
 	if (lock == IMAGE_LOCK_UNKNOWN) {
 		log_text(LOG_NOTICE,
-			 "%s: cannot tell which images failed node %u had locked; using only modification times to check that %s is not stale",
+			 "%s: cannot tell which images node %u had locked when it failed; using only modification times to check that %s is not stale",
 			 name, host, top.path);
 		return false;
 	}

@@ -226,8 +226,8 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 			 shown_state_names[guest_get_shown_state(guest)], guest->host, reason,
 			 separator, message);
 	else
-		log_text(LOG_WARNING, "%s: not assigned to a host (%s)%s%s", guest->name, reason,
-			 separator, message);
+		log_text(LOG_WARNING, "%s: the guest is not assigned to any host (reason: %s)%s%s",
+			 guest->name, reason, separator, message);
 }
 
 static bool poller_add(int fd)

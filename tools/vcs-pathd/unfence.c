@@ -75,7 +75,7 @@ static bool check_command_result(struct attempt *attempt, int err)
 					 "the array has no room for another registration; use fewer paths");
 	case -E2BIG:
 		return set_unfence_error(attempt,
-					 "the disk has more than %d registered keys; remove some paths",
+					 "the disk has more than %d reservation keys; remove some paths",
 					 VCS_RESERVE_KEYS_MAX);
 	default:
 		return set_unfence_error(attempt, "a reservation command failed on %s; retrying",
@@ -312,7 +312,7 @@ static bool preempt_stale_keys(struct attempt *attempt)
 		attempt->key_is_new = false;
 		if (!attempts--)
 			return set_unfence_error(attempt,
-						 "PREEMPT did not remove stale key %#" PRIx64,
+						 "PREEMPT did not remove stale reservation key %#" PRIx64,
 						 stale);
 		if (!check_command_result(attempt, attempt->transport->preempt(attempt->fd,
 									       attempt->disk->key,

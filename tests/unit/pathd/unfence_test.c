@@ -417,7 +417,7 @@ static void r7_disks_with_foreign_keys_are_refused(void **state)
 static void r7_disk_is_refused_if_its_keys_cannot_be_checked(void **state)
 {
 	array.has_too_many_keys = true;
-	assert_not_unfenced(UNFENCE_WAITING, "more than 511 registered keys");
+	assert_not_unfenced(UNFENCE_WAITING, "more than 511 reservation keys");
 	array.has_too_many_keys = false;
 	host.query_error = -ENOBUFS;
 	assert_not_unfenced(UNFENCE_WAITING, "cannot list the nodes");
@@ -449,7 +449,7 @@ static void keys_of_earlier_incarnations_are_removed(void **state)
 	array.keys[OTHER] = STALE_KEY;
 	array.keeps_keys = true;
 	assert_int_equal(run_unfence(), UNFENCE_FAILED);
-	assert_non_null(strstr(host.problem, "did not remove stale key"));
+	assert_non_null(strstr(host.problem, "did not remove stale reservation key"));
 }
 
 /*

@@ -26,11 +26,14 @@ static void report_blocked_dlm_port(struct check *check, const char *subject,
 
 	getnameinfo((const struct sockaddr *)addr, sizeof(*addr), host, sizeof(host), NULL, 0,
 		    NI_NUMERICHOST);
-	check_report(check, CHECK_FAIL, subject,
-		     "TCP port %d of %s %s%s; GFS2 needs this port, so open it in the firewall of both nodes",
-		     REACH_PORT, host,
-		     inbound ? "(this host) is unreachable from " : "does not respond",
-		     inbound ? subject : "");
+	if (inbound)
+		check_report(check, CHECK_FAIL, subject,
+			     "TCP port %d of %s (this host) is unreachable from %s; GFS2 needs this port, so open it in the firewall of both nodes",
+			     REACH_PORT, host, subject);
+	else
+		check_report(check, CHECK_FAIL, subject,
+			     "TCP port %d of %s does not respond; GFS2 needs this port, so open it in the firewall of both nodes",
+			     REACH_PORT, host);
 }
 
 static void report_dlm_port_reachability(struct check *check, const struct dlm_probe *probe)

@@ -89,9 +89,9 @@ static void describe_unidentified_local_node(const struct conf *conf, const stru
 			    conf_format_address(host->addrs[i].family,
 						&host->addrs[i].addr, address,
 						sizeof(address)));
-	text_append(error, len,
-		    "%s; %s of the configured nodes ha%s one of these addresses:", i ? "" : " none",
-		    nr_by_address ? "several" : "none", nr_by_address ? "ve" : "s");
+	text_append(error, len, "%s; %s:", i ? "" : " none",
+		    nr_by_address ? "several of the configured nodes have one of these addresses" :
+				    "none of the configured nodes has one of these addresses");
 	append_node_list(conf, error, len);
 	text_append(error, len,
 		    ". Correct the address, or add \"name = %s\" to this host's [node N] section",

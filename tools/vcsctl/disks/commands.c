@@ -51,7 +51,7 @@ static int set_member_wait_reason(struct change *change, uint32_t nodeid, const 
 			 node, change->conf.cluster);
 	else if (state == VCS_DISK_STATE_REGISTERING || state == VCS_DISK_STATE_ACTIVATING)
 		snprintf(reason, size,
-			 "%s has not registered its key on %s; see \"vcsctl log\" on that node",
+			 "%s has not registered its reservation key on %s; see \"vcsctl log\" on that node",
 			 node, wwid);
 	else if (state == VCS_DISK_STATE_REMOVING)
 		snprintf(reason, size,

@@ -109,7 +109,7 @@ static int check_target_prerequisites(struct reserve_test *test)
 	test->member = vcsctl_get_member(test->ctl, test->cluster, test->node->nodeid);
 	if (!test->member)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is not a member, so it has no reservation key to preempt; start vcs@%s on it",
+				   "%s is not a member, but the test must preempt the reservation key of a member; start vcs@%s on that node",
 				   test->label, test->cluster);
 	snprintf(script, sizeof(script),
 		 "grep -qx -e complete -e degraded /sys/cluster/%s/fence_methods/%s/unfence_state || exit %d; test -L %s",
@@ -253,7 +253,8 @@ static int verify_key_was_preempted(const struct reserve_test *test)
 				  "FAILED: %s was fenced by \"%s\", not by reservations; see \"vcsctl log\" for the cause",
 				  test->label, vcs_json_str(fence, "method"));
 	else
-		printf("the cluster has preempted the key of %s on all disks\n", test->label);
+		printf("the cluster has preempted the reservation key of %s on all disks\n",
+		       test->label);
 	json_decref(fence);
 	return ret;
 }

@@ -122,7 +122,7 @@ static int add_node_to_nodelist(struct change *change, struct nodelist *nodelist
 	}
 	if (nodelist->nr == VCS_NODELIST_MAX_NODES)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "the nodelist is full: another node was added concurrently and took the last entry");
+				   "the nodelist is full, because another node was added concurrently");
 	node = &nodelist->nodes[nodelist->nr++];
 	node->nodeid = args->nodeid;
 	node->votes = args->votes;
