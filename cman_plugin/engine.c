@@ -312,8 +312,8 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 						  cman_max_packet_delay_ms(engine)))
 			return CMAN_DROP_REPLAY;
 		/*
-		 * Count the packet for link health only if its source address is known, so that a
-		 * replayed packet cannot make link 0 look healthy.
+		 * Count the duplicate for link health only if its source address is known. Any
+		 * other address counts as link 0, so a replay could make that link look healthy.
 		 */
 		if (cman_remote_source_is_known_locked(engine, packet))
 			cman_links_mark_rx_locked(remote, packet->from);

@@ -413,9 +413,9 @@ put_view:
 }
 
 /*
- * Disconnect the daemon that sent CLAIM if it already owns the bridge. Disconnecting suspends the
- * cluster. An owner sends CLAIM again in order to resynchronize, so its old cookie must become
- * invalid, and the pending requests must be sent again.
+ * The daemon that owns the bridge resynchronizes by sending CLAIM again. In that case, disconnect
+ * the daemon first, so that its old cookie becomes invalid and the kernel resends the pending
+ * requests. Disconnecting also suspends the cluster.
  */
 static void disconnect_sender_if_owner(struct ub_bridge *bridge, struct sk_buff *skb)
 {

@@ -54,7 +54,7 @@ struct ub_state {
 	u64 suspended_ms;
 	u32 grace_ms;
 
-	/* The latest view that the core has accepted from the daemon. */
+	/* Cluster UUID in the latest view that the core has accepted from the daemon. */
 	struct vcs_uuid uuid;
 	/* Generation of that view, or 0 if there is no view yet. */
 	u64 generation;

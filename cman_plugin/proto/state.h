@@ -52,7 +52,7 @@ struct cman_track {
 struct cman_peer {
 	struct cman_track member;	/* the peer's incarnation that is in the view */
 	struct cman_track other;	/* the peer's latest incarnation outside the view */
-	/* Time of the last HELLO from the incarnation that preceded @other. */
+	/* Time of the last HELLO from the peer's previous incarnation outside the view. */
 	u64 prev_other_rx_ms;
 	u64 failed_since_ms;	/* when the member was declared dead or chosen for eviction */
 	bool failure_logged;
