@@ -280,7 +280,8 @@ int minigfs_commit_transaction(struct minigfs *fs)
 	return ++fs->nr_pending < fs->batch ? 0 : minigfs_writeback(fs);
 }
 
-static int minigfs_load_slot_range(struct minigfs *fs, u32 index)
+/* Read the data slots of range @index into the cache. */
+static int minigfs_load_data_slots(struct minigfs *fs, u32 index)
 {
 	union minigfs_block block;
 	u32 slot;
@@ -337,7 +338,7 @@ int minigfs_claim_and_load_ranges(struct minigfs *fs)
 			err = minigfs_range_write_owner(fs, i, &fs->self);
 		if (err || !minigfs_owner_is_self(fs, &block->range.owner))
 			continue;
-		err = minigfs_load_slot_range(fs, i);
+		err = minigfs_load_data_slots(fs, i);
 		if (!err)
 			pr_info("minigfs: node %u now owns data slots %u to %u\n",
 				fs->self.nodeid, i * fs->range_slots,

@@ -246,8 +246,8 @@ static u64 attempt_backoff_ms(const struct vcs_fence_list *list,
 	return min(BACKOFF_MIN_MS << min(cycles - 1, 4U), BACKOFF_MAX_MS);
 }
 
-static u64 fence_op_start_after_backoff_locked(struct vcs_fencing *fencing,
-					       struct vcs_fence_entry *entry)
+/* Start an attempt if the backoff has expired. Returns the time to the next check, in ms. */
+static u64 fence_op_start_if_due_locked(struct vcs_fencing *fencing, struct vcs_fence_entry *entry)
 {
 	u64 deadline = entry->local.since_ms + attempt_backoff_ms(&fencing->list, entry);
 	struct vcs_fence_op *op;
@@ -345,7 +345,7 @@ static u64 actor_advance_fence_locked(struct vcs_fencing *fencing,
 		return attempt_report_if_timed_out_locked(fencing, entry);
 	if (vcs_fence_op_find(fencing, entry->nodeid, entry->incarnation))
 		return POLL_MS;
-	return fence_op_start_after_backoff_locked(fencing, entry);
+	return fence_op_start_if_due_locked(fencing, entry);
 }
 
 /* Advertise whether this node can fence, so that a fence actor can be chosen when a node fails. */
