@@ -110,7 +110,7 @@ static enum vcs_unfence_state ctx_format_worst_problem_locked(const struct reser
 	}
 	if (ctx->key & VCS_RESERVE_KEY_LEASE)
 		return VCS_UNFENCE_COMPLETE;
-	scnprintf(text, size, "; but without a watchdog this node can only be storage-fenced: %s",
+	scnprintf(text, size, "; but without a watchdog this node may keep running if fenced: %s",
 		  ctx->no_watchdog);
 	return VCS_UNFENCE_DEGRADED;
 }

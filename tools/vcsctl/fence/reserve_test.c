@@ -172,7 +172,7 @@ static int report_slow_watchdog(const struct reserve_test *test)
 			 "the watchdog reset %s after %.1f s, but the other nodes rely on a reset within %d s",
 			 test->label, test->reset_ms / 1000.0, WATCHDOG_LIMIT_MS / 1000);
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "FAILED: %s. The node will rejoin without a watchdog, so it can only be storage-fenced. Correct the watchdog's driver options or firmware settings, or use another watchdog. Then delete %s on that node, restart vcs@%s there, and repeat the test",
+			   "FAILED: %s. The node will rejoin without a watchdog, so it may keep running if fenced. Correct the watchdog's driver options or firmware settings, or use another watchdog. Then delete %s on that node, restart vcs@%s there, and repeat the test",
 			   finding, WATCHDOG_TOO_SLOW_FILE, test->cluster);
 }
 
