@@ -17,9 +17,6 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 BLOCK = 4096
 # The position of the master directory's block number on the disk, within the superblock.
 MASTER_DIRECTORY_FIELD = 65536 + 56
-# The magic number and block type at the start of a log header.
-LOG_HEADER = struct.pack('>II', 0x01161970, 8)
-JOURNAL_BYTES = 8 << 20
 
 
 def wait_rebooted_and_fenced(cluster, nodeid, since):
@@ -310,12 +307,12 @@ def check_disk_error_in_first_mount(filesystem):
     mount = filesystem.start_mount(3)
     # No event shows that node 3 is waiting for the first mount.
     lab.sleep(1.45)
-    first_journal = lab.disk.read(0, lab.disk.size).index(LOG_HEADER)
+    first_journal = gfs2.find_journals(lab.disk)[0]
 
     # Fail the write that marks the first journal as clean. GFS2 would reach the last journal
     # within 30 ms, so lab.poll() is too slow.
     lab.disk.release(1)
-    lab.disk.hold(1, first_journal, JOURNAL_BYTES)
+    lab.disk.hold(1, first_journal, gfs2.JOURNAL_BYTES)
     for _ in range(100):
         lab.sleep(0.0005)
         if lab.disk.held_writes(1):

@@ -419,15 +419,12 @@ static const char *write_clean_log_header(struct replay_ctx *ctx, unsigned int j
 	       disk->sync(disk) ? NULL : write_error;
 }
 
-static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
+/* Write the blocks in the log of the open journal to their places in the filesystem. */
+static const char *replay_log(struct replay_ctx *ctx)
 {
-	const char *error = layout_open_journal(&ctx->journal, &ctx->layout, jid);
 	const struct log_head *head = &ctx->head;
+	const char *error;
 
-	if (!error)
-		error = find_log_head(ctx);
-	if (error || head->flags & GFS2_LOG_HEAD_UNMOUNT)
-		return error;
 	if (head->tail >= ctx->journal.blocks || head->tail == next_journal_block(ctx, head->at))
 		return "corrupt log head";
 	if (!alloc_block_table(ctx, journal_distance(ctx, head->tail, head->at) + 1))
@@ -438,12 +435,25 @@ static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
 	if (!error && !flush_writes(ctx))
 		error = write_error;
 	free_block_table(ctx);
+	return error;
+}
+
+static const char *clean_journal(struct replay_ctx *ctx, unsigned int jid, bool needs_replay)
+{
+	const char *error = layout_open_journal(&ctx->journal, &ctx->layout, jid);
+
+	if (!error)
+		error = find_log_head(ctx);
+	if (error || ctx->head.flags & GFS2_LOG_HEAD_UNMOUNT)
+		return error;
 	ctx->stats.journals++;
+	if (needs_replay)
+		error = replay_log(ctx);
 	return error ? error : write_clean_log_header(ctx, jid);
 }
 
-const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
-					struct replay_stats *stats)
+static const char *clean_journals(struct disk *disk, uint64_t jids, bool need_replay,
+				  struct replay_stats *stats)
 {
 	struct replay_ctx *ctx = alloc_prefaulted(sizeof(*ctx));
 	const char *error;
@@ -453,11 +463,22 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 		return "out of memory";
 	error = layout_read(&ctx->layout, disk);
 	for (i = 0; i < ctx->layout.nr_journals && !error; i++)
-		if (!(used >> i & 1))
-			error = replay_journal(ctx, i);
+		if (jids >> i & 1)
+			error = clean_journal(ctx, i, need_replay);
 	*stats = ctx->stats;
 	munmap(ctx, sizeof(*ctx));
 	return error;
+}
+
+const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
+					struct replay_stats *stats)
+{
+	return clean_journals(disk, ~used, true, stats);
+}
+
+const char *gfs2_mark_journals_clean(struct disk *disk, uint64_t jids, struct replay_stats *stats)
+{
+	return clean_journals(disk, jids, false, stats);
 }
 
 bool gfs2_replay_is_disk_error(const char *error)

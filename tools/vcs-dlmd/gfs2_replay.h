@@ -14,7 +14,7 @@
 #include "lib/gfs2_disk.h"
 
 struct replay_stats {
-	unsigned int journals;	/* number of dirty journals that were replayed */
+	unsigned int journals;	/* number of journals that were dirty */
 	unsigned int blocks;
 };
 
@@ -24,7 +24,12 @@ struct replay_stats {
  */
 const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 					struct replay_stats *stats);
-/* Return true if @error, a result of the function above, means that a read or write has failed. */
+/*
+ * Mark the journals in the bitmap @jids clean without replaying them. They must have been replayed
+ * completely, and not used since. Returns NULL or an error message.
+ */
+const char *gfs2_mark_journals_clean(struct disk *disk, uint64_t jids, struct replay_stats *stats);
+/* Return true if @error, a result of the functions above, means that a read or write failed. */
 bool gfs2_replay_is_disk_error(const char *error);
 
 #endif

@@ -69,6 +69,8 @@ bool journal_send_pending(struct journal *journal)
 
 /* Orphaned journals */
 
+static const char open_error[] = "cannot open the disk for writing";
+
 struct orphans_msg {
 	uint64_t type;
 	int64_t jid;		/* the sender's journal ID, or negative if it has none */
@@ -136,7 +138,7 @@ static const char *orphans_open_disk_and_replay(const struct orphans *orphans)
 	struct disk disk;
 
 	if (!disk_open(&disk, gfs2_get_device(orphans->cluster, orphans->ls_name), true))
-		return "cannot open the disk for writing";
+		return open_error;
 	error = gfs2_replay_unused_journals(&disk, orphans->used, &stats);
 	disk_close(&disk);
 	/* Log the result, except for the first mount of a clean filesystem. */
@@ -144,6 +146,25 @@ static const char *orphans_open_disk_and_replay(const struct orphans *orphans)
 		log_text(LOG_NOTICE, "%s: replayed %u journals of failed nodes (%u blocks)",
 			 orphans->ls_name, stats.journals, stats.blocks);
 	return error;
+}
+
+void orphans_mark_replayed_journals_clean(const struct orphans *orphans, uint64_t jids)
+{
+	const char *error = open_error;
+	struct replay_stats stats;
+	struct disk disk;
+
+	if (disk_open(&disk, gfs2_get_device(orphans->cluster, orphans->ls_name), true)) {
+		error = gfs2_mark_journals_clean(&disk, jids, &stats);
+		disk_close(&disk);
+	}
+	if (error)
+		log_text(LOG_WARNING,
+			 "%s: cannot verify on this node that the replayed journals are marked clean: %s",
+			 orphans->ls_name, error);
+	else if (stats.journals)
+		log_text(LOG_NOTICE, "%s: marked %u journals clean that GFS2 had already replayed",
+			 orphans->ls_name, stats.journals);
 }
 
 bool orphans_request_journal_ids(struct orphans *orphans)
@@ -306,6 +327,27 @@ void journal_map_set_members(struct journal_map *map, const struct vcs_change *c
 		};
 		map->announce_pending |= !known;
 	}
+}
+
+uint64_t journal_map_get_failed_jids(const struct journal_map *map, const struct vcs_change *change)
+{
+	uint64_t jids = 0;
+
+	for (size_t i = 0; i < change->nr_failed; i++) {
+		const struct journal_map_entry *entry = journal_map_find(map, &change->failed[i]);
+
+		if (entry && entry->journal >= 0 && entry->journal < LAYOUT_JOURNALS_MAX)
+			jids |= 1ull << entry->journal;
+	}
+	return jids;
+}
+
+bool journal_map_is_complete(const struct journal_map *map)
+{
+	for (size_t i = 0; i < map->nr_entries; i++)
+		if (map->entries[i].journal == JID_UNKNOWN)
+			return false;
+	return true;
 }
 
 bool journal_map_send_jid(struct journal_map *map, struct vcs_listener *listener, int journal)

@@ -113,6 +113,8 @@ bool orphans_request_journal_ids(struct orphans *orphans);
 bool orphans_should_replay(const struct orphans *orphans);
 /* Replay every journal that no member uses, and store the outcome in @orphans->result. */
 void orphans_replay(struct orphans *orphans);
+/* Call gfs2_mark_journals_clean() for the bitmap @jids, and log the outcome. */
+void orphans_mark_replayed_journals_clean(const struct orphans *orphans, uint64_t jids);
 /*
  * Return true if the local replay has failed and this node must keep waiting for its peers: either
  * some members have not reported their result yet, or no member has succeeded.
@@ -163,6 +165,11 @@ struct journal_map {
 
 /* Update the map for a new recovery. Forget the journal IDs of members that left or remounted. */
 void journal_map_set_members(struct journal_map *map, const struct vcs_change *change);
+/* Return a bitmap of the known journal IDs of @change's failed members. Call before the update. */
+uint64_t journal_map_get_failed_jids(const struct journal_map *map,
+				     const struct vcs_change *change);
+/* Return true if every member has sent its journal ID, so that none can take another journal. */
+bool journal_map_is_complete(const struct journal_map *map);
 /* Send the local journal ID, @journal, to all members. Returns false if the caller must retry. */
 bool journal_map_send_jid(struct journal_map *map, struct vcs_listener *listener, int journal);
 void journal_map_receive(struct journal_map *map, uint32_t nodeid, const void *data, size_t len);

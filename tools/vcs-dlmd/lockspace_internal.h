@@ -107,6 +107,13 @@ struct lockspace {
 	 * withdrawn, because GFS2 can then be unblocked although a journal is still dirty.
 	 */
 	bool has_resumed;
+	/*
+	 * Bitmaps of the journals of failed members that no other member can have taken since.
+	 * A journal moves from the first to the second once GFS2 has found it replayed; see
+	 * ls_mark_replayed_journals_clean().
+	 */
+	uint64_t failed_jids;
+	uint64_t replayed_jids;
 	/* GFS2 may skip a journal replay in this recovery; see ls_guard_against_lost_journal() */
 	bool may_forget_journal;
 	/* This recovery may make the local mount the first mounter of its filesystem. */

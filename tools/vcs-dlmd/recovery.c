@@ -184,6 +184,24 @@ static void ls_run_journal_replay(struct lockspace *ls)
 }
 
 /*
+ * Make sure that the journals that GFS2 has replayed are marked clean (safety.rst, S8).
+ *
+ * The stock GFS2 lets all nodes resume without waiting for the write that marks a journal clean.
+ * If that write is lost or delayed, the next replay of the journal overwrites newer data. Such a
+ * replay can begin only after another recovery, so check the journals at the start of that
+ * recovery, before this node sends its journal ID or starts its DLM.
+ */
+static void ls_mark_replayed_journals_clean(struct lockspace *ls)
+{
+	if (ls->replayed_jids && gfs2_is_writable(ls->cluster, ls->name)) {
+		ls_set_in_replay(ls, true);
+		orphans_mark_replayed_journals_clean(&ls->orphans, ls->replayed_jids);
+		ls_set_in_replay(ls, false);
+	}
+	ls->replayed_jids = 0;
+}
+
+/*
  * Replay the journals before GFS2's first mounter does (safety.rst, S8). Returns false if the mount
  * is refused because of a disk error.
  *
@@ -238,6 +256,7 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	if (ls->state != LS_PREPARING)
 		return;
 	may_start = ls_prepare_journal_recovery(ls);
+	ls_mark_replayed_journals_clean(ls);
 	if (!ls_replay_orphan_journals(ls))
 		return;
 	if (ls_waits_for_peer_replay(ls)) {
@@ -353,10 +372,13 @@ static void ls_on_group_start(struct vcs_listener *listener, const struct vcs_ch
 		if (ls->orphans.need == REPLAY_NOT_NEEDED)
 			ls->orphans.need = REPLAY_PREFERRED;
 	}
+	ls->failed_jids |= journal_map_get_failed_jids(&ls->journal_map, change);
 	pthread_mutex_lock(&lockspaces_lock);
 	ls->state = LS_PREPARING;
 	journal_map_set_members(&ls->journal_map, change);
 	pthread_mutex_unlock(&lockspaces_lock);
+	if (!journal_map_is_complete(&ls->journal_map))
+		ls->failed_jids = 0;
 	ls->poll_ms = POLL_MIN_MS;
 	ls->started_ms = now_ms();
 }
@@ -470,7 +492,11 @@ static void ls_update_journal_wait(struct lockspace *ls)
 		locks = gfs2_poll_and_unblock_if_withdrawn(ls->cluster, ls->name);
 		blocked = locks == GFS2_LOCKS_BLOCKED;
 		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
-		ls->has_resumed |= ls->journal.recovered;
+		if (ls->journal.recovered) {
+			ls->has_resumed = true;
+			ls->replayed_jids = ls->failed_jids;
+			ls->failed_jids = 0;
+		}
 		ls->thaw_at_ms = now_ms() + THAW_MS;
 		if (!blocked) {
 			ls->replay_pending = false;

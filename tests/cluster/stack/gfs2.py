@@ -40,6 +40,11 @@ RECOMMENDED_OPTIONS = 'noatime,errors=panic'
 # In Linux 6.1 a withdrawal hangs if it coincides with the periodic statfs sync.
 NO_STATFS_SYNC = 'noatime,statfs_quantum=3600'
 
+JOURNAL_BYTES = 8 << 20
+# The start of the log header in the first block of a journal: magic number, block type, and, after
+# 32 more bytes, the block's number in the journal.
+FIRST_LOG_HEADER = re.compile(rb'\x01\x16\x19\x70\0\0\0\x08.{32}\0{4}', re.DOTALL)
+
 # Linux 6.1 warns once, harmlessly, when the DLM copies a message into too short a field.
 HARMLESS_WARNING = r'WARNING: .* dlm_add_requestqueue|field-spanning write'
 KERNEL_BUGS = {
@@ -78,6 +83,11 @@ def check_loaded_dlm(host):
     job = host.agent.submit('get', '/sys/module/dlm/version')
     if (job.wait() == 0) != ('dlm' in host.patched):
         raise CheckFailed(f'{host.name} has loaded the wrong DLM: {job.text()}')
+
+
+def find_journals(disk):
+    """Return the byte offset of each journal of a filesystem whose journals have not wrapped."""
+    return [match.start() for match in FIRST_LOG_HEADER.finditer(disk.read(0, disk.size))]
 
 
 def start_dlmd(cluster, *nodeids):

@@ -195,6 +195,8 @@ unsigned int gfs2_nr_journals(const struct gfs2 *fs);
 void gfs2_set_blocked(struct gfs2 *fs, bool blocked);
 /* Simulates the daemon's replay of all journals that are not in the bitmap @used. */
 void gfs2_replay_journals_not_in_use(struct gfs2 *fs, uint64_t used);
+/* Fails unless the journals in the bitmap @jids are unused, and have nothing left to replay. */
+void gfs2_check_journals_are_replayed(struct gfs2 *fs, uint64_t jids);
 void gfs2_recover_prep(struct lockspace *ls);
 void gfs2_remove_member(struct lockspace *ls, const struct node *node);
 void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot);

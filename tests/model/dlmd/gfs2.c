@@ -139,6 +139,20 @@ void gfs2_replay_journals_not_in_use(struct gfs2 *fs, uint64_t used)
 	}
 }
 
+void gfs2_check_journals_are_replayed(struct gfs2 *fs, uint64_t jids)
+{
+	for (unsigned int i = 0; i < JOURNALS; i++) {
+		task_random_delay();
+		if (!(jids >> i & 1))
+			continue;
+		check_journal_unused(fs, i);
+		for (unsigned int block = 0; block < BLOCKS; block++)
+			if (disk_of(fs)->journals[i][block])
+				model_fail("%s: node %u marks journal %u clean before its replay",
+					   ls_names[fs->number], fs->node->nodeid, i);
+	}
+}
+
 /*
  * Simulates a race in GFS2: a glock that the DLM grants during a thaw stays frozen until the next
  * thaw.

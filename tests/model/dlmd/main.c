@@ -623,6 +623,7 @@ static bool require_coverage(void)
 	model_require_coverage("refused copy");
 	model_require_coverage("journal recovery by the daemon");
 	model_require_coverage("failed journal recovery by the daemon");
+	model_require_coverage("check of a replayed journal");
 	model_require_coverage("delayed end of a DLM recovery");
 	return true;
 }

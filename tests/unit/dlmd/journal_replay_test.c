@@ -70,17 +70,18 @@ static bool fake_disk_sync(struct disk *disk)
 	return true;
 }
 
+static struct disk fake_disk = { .size = sizeof(disk_data), .read = fake_disk_read,
+				 .write = fake_disk_write, .sync = fake_disk_sync };
+
 static const char *run_replay(uint64_t used)
 {
-	struct disk disk = { .size = sizeof(disk_data), .read = fake_disk_read,
-			     .write = fake_disk_write, .sync = fake_disk_sync };
 	struct replay_stats replayed;
 	const char *error;
 
 	nr_writes = 0;
 	nr_requests = 0;
 	cached = false;
-	error = gfs2_replay_unused_journals(&disk, used, &replayed);
+	error = gfs2_replay_unused_journals(&fake_disk, used, &replayed);
 	assert_false(!error && cached);
 	return error;
 }
@@ -456,6 +457,24 @@ static void test_journal_in_use_is_not_replayed(void **state)
 	assert_replayed(&log_of[1]);
 }
 
+static void test_marking_a_journal_clean_writes_only_its_log_header(void **state)
+{
+	struct replay_stats stats;
+
+	make_filesystem();
+	write_log_and_crash(&log_of[0]);
+	write_log_and_crash(&log_of[1]);
+	nr_writes = 0;
+	assert_null(gfs2_mark_journals_clean(&fake_disk, 1 << 1, &stats));
+	assert_int_equal(stats.journals, 1);
+	assert_int_equal(nr_writes, 1);
+	assert_false(cached);
+	assert_null(run_replay(1 << 0));
+	assert_int_equal(nr_writes, 0);
+	assert_null(run_replay(1 << 1));
+	assert_replayed(&log_of[0]);
+}
+
 static void test_hashed_journal_index_is_parsed_and_validated(void **state)
 {
 	make_filesystem();
@@ -571,6 +590,7 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_replay_of_random_journals_matches_the_model),
 		cmocka_unit_test(test_journal_in_use_is_not_replayed),
+		cmocka_unit_test(test_marking_a_journal_clean_writes_only_its_log_header),
 		cmocka_unit_test(test_hashed_journal_index_is_parsed_and_validated),
 		cmocka_unit_test(test_journal_names_fit_the_smallest_hash_table),
 		cmocka_unit_test(test_interrupted_replay_can_be_repeated),

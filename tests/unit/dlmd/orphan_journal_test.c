@@ -70,6 +70,12 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t in_use,
 	return disk_fails ? "the disk has failed" : NULL;
 }
 
+const char *gfs2_mark_journals_clean(struct disk *disk, uint64_t jids, struct replay_stats *stats)
+{
+	fail();
+	return NULL;
+}
+
 int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
 		      size_t len)
 {
