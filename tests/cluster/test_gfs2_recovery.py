@@ -136,6 +136,28 @@ def test_mount_completes_when_another_node_fails(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(any_manager=False, portable=False)
+@pytest.mark.parametrize('bystander, step', [('spectator', 'Now mounting FS'),
+                                             ('ro', 'Now mounting FS'),
+                                             (None, r'jid=1: Done')],
+                         ids=['spectator', 'read-only', 'journal-checked'])
+def test_mount_completes_when_no_other_member_can_replay(lab, bystander, step):
+    """The only writer fails during node 3's mount. GFS2 replays only after a read-write mount."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    if bystander:
+        filesystem.start_mount(2, bystander).result(120)
+    filesystem.create_file_only_in_journal(1)
+    since = lab.cursor()
+    mount = filesystem.start_mount(3)
+    cluster[3].wait_kernel_message(step, since)
+    kill_and_wait_fenced(cluster, 1)
+    mount.result()
+    filesystem.write_on_all([3])
+    filesystem.verify_synced_writes(3)
+
+
+@pytest.mark.slow
 def test_read_only_survivor_reports_that_it_cannot_replay(lab):
     """A new read-write mount completes only after node 3, mounted read-only, has failed."""
     cluster = Cluster(lab, votes={3: 3}, options='reboot_fences=1')

@@ -35,8 +35,8 @@ def delay_clean_header(lab):
     return filesystem, replayer, other
 
 
-def start_extending_replayed_file(filesystem, nodeid):
-    return filesystem.start_writer(nodeid, 'later', 'of3/last', count=20)
+def start_writer_in_replayed_directory(filesystem, nodeid):
+    return filesystem.start_writer(nodeid, 'later', 'of3/later', count=20)
 
 
 def lose_delayed_write_and_kill(cluster, nodeid):
@@ -56,7 +56,7 @@ def verify_after_replay_of_all_journals(filesystem, nodeid):
 
 def test_journal_is_marked_clean_if_the_replaying_node_fails(lab):
     filesystem, replayer, other = delay_clean_header(lab)
-    writer = start_extending_replayed_file(filesystem, other)
+    writer = start_writer_in_replayed_directory(filesystem, other)
     # With the patch for GFS2, the writer waits for the header.
     if 'gfs2' not in lab.needs.patched:
         writer.result()
@@ -68,7 +68,7 @@ def test_journal_is_marked_clean_if_the_replaying_node_fails(lab):
 @pytest.mark.slow
 def test_no_node_takes_over_the_journal_while_the_header_is_in_flight(lab):
     filesystem, replayer, other = delay_clean_header(lab)
-    writer = start_extending_replayed_file(filesystem, other)
+    writer = start_writer_in_replayed_directory(filesystem, other)
     filesystem.rejoin(3, mount=False)
     mount = filesystem.start_mount(3)
     # The mount must not complete, so there is no event to wait for.
@@ -86,7 +86,7 @@ def test_no_node_takes_over_the_journal_while_the_header_is_in_flight(lab):
 @pytest.mark.lab(patched=('gfs2',), any_manager=True)
 def test_patched_gfs2_resumes_only_after_the_journal_is_marked_clean(lab):
     filesystem, replayer, other = delay_clean_header(lab)
-    writer = start_extending_replayed_file(filesystem, other)
+    writer = start_writer_in_replayed_directory(filesystem, other)
     # The writer must not continue, so there is no event to wait for.
     lab.sleep(3)
     assert not filesystem.synced_writes('later')

@@ -351,12 +351,48 @@ def test_first_mount_is_refused_if_its_disk_fails_during_the_replay(lab):
     mount = start_first_mount(filesystem)
     lab.disk.block(1)
     lab.disk.release(1)
-    filesystem.cluster[1].wait_kernel_message('cannot mount: disk write failed', since)
+    filesystem.cluster[1].wait_kernel_message('cannot mount: .*disk write failed', since)
     assert mount.wait() != 0
 
     lab.disk.unblock(1)
     filesystem.mount(1)
     assert filesystem.verify_synced_writes(1) == 2
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
+def test_first_mount_is_refused_if_the_daemon_lacks_resources_for_the_replay(lab):
+    filesystem = restart_with_dirty_journals(Cluster(lab))
+    lab.disk.release(1)
+    lab.hosts[1].run('echo 0 >/proc/sys/fs/aio-max-nr')
+    since = lab.cursor()
+    assert filesystem.start_mount(1).wait() != 0
+    filesystem.cluster[1].wait_kernel_message('cannot mount: .*fs.aio-max-nr', since)
+
+    lab.hosts[1].run('echo 65536 >/proc/sys/fs/aio-max-nr')
+    filesystem.mount(1)
+    assert filesystem.verify_synced_writes(1) == 2
+
+
+@pytest.mark.slow
+@pytest.mark.lab(any_manager=False, portable=False)
+def test_mount_that_becomes_the_first_waits_until_the_replay_succeeds(lab):
+    """The only mounted node fails while node 3 is in the lockspace, but has no journal yet."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    filesystem.create_file_only_in_journal(1)
+    since = lab.cursor()
+    mount = filesystem.start_mount(3)
+    cluster[3].wait_kernel_message('dlm: gfs: join complete', since)
+    lab.hosts[3].allow('I/O error')
+    lab.disk.block(3)
+    lab.hosts[1].kill()
+    gfs2.wait_fault_reported([cluster[3]], 'no-replay:3', lab.now() + 20)
+
+    lab.disk.unblock(3)
+    mount.result()
+    assert filesystem.verify_synced_writes(3) == 1
+    assert not lab.events.find('Replaying journal', source='kernel', since=since)
 
 
 @pytest.mark.slow

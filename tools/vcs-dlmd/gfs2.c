@@ -74,7 +74,7 @@ static int gfs2_read_status(const char *cluster, const char *ls_name, const char
 	return line ? (int)strtoul(line + strlen(name), NULL, 10) : -1;
 }
 
-bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name)
+bool gfs2_journal_is_checked(const char *cluster, const char *ls_name)
 {
 	return gfs2_read_status(cluster, ls_name, "Journal Checked:") > 0;
 }
@@ -88,7 +88,7 @@ bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name)
 static bool gfs2_may_have_written(const char *cluster, const char *ls_name)
 {
 	return gfs2_read_status(cluster, ls_name, "sd_log_blks_free:") > 0 ||
-	       gfs2_is_ready_to_replay(cluster, ls_name);
+	       gfs2_journal_is_checked(cluster, ls_name);
 }
 
 enum gfs2_withdrawal gfs2_get_withdrawal(const char *cluster, const char *ls_name)
@@ -108,7 +108,7 @@ bool gfs2_waits_for_journal_id(const char *cluster, const char *ls_name)
 {
 	/* A mount with lock_nolock shows "No Journal ID" even after it has checked its journal. */
 	return gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0 &&
-	       !gfs2_is_spectator(cluster, ls_name) && !gfs2_is_ready_to_replay(cluster, ls_name);
+	       !gfs2_is_spectator(cluster, ls_name) && !gfs2_journal_is_checked(cluster, ls_name);
 }
 
 bool gfs2_is_writable(const char *cluster, const char *ls_name)
@@ -206,8 +206,14 @@ bool gfs2_waits_for_replay(const char *cluster, const char *ls_name)
 
 bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name)
 {
-	return gfs2_waits_for_replay(cluster, ls_name) &&
-	       !gfs2_is_ready_to_replay(cluster, ls_name);
+	if (!gfs2_waits_for_replay(cluster, ls_name))
+		return false;
+	if (!gfs2_journal_is_checked(cluster, ls_name))
+		return true;
+	/* A read-only mount never makes its journal writable. "No recovery" marks an unmount. */
+	return !gfs2_is_writable(cluster, ls_name) &&
+	       !gfs2_read_status(cluster, ls_name, "Mounted RO:") &&
+	       !gfs2_read_status(cluster, ls_name, "No recovery:");
 }
 
 enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, const char *ls_name)
@@ -221,7 +227,7 @@ enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, con
 	/* A mount that has no journal ID yet will soon block locking, so report it as blocked. */
 	if (gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0)
 		return GFS2_LOCKS_BLOCKED;
-	return gfs2_is_ready_to_replay(cluster, ls_name) && withdrawn == '0' ?
+	return gfs2_journal_is_checked(cluster, ls_name) && withdrawn == '0' ?
 	       GFS2_LOCKS_RECOVERED : GFS2_LOCKS_UNBLOCKED;
 }
 

@@ -61,11 +61,11 @@ enum gfs2_lock_state {
  */
 enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, const char *ls_name);
 /*
- * Return true if a mount is stuck because the DLM stopped before the mount had acquired a journal.
+ * Return true if a mount is stuck because the DLM stopped before the mount was complete.
  *
  * GFS2 then blocks locking until the journals of failed nodes are replayed, but cannot replay them
- * without a journal of its own. To break this deadlock, the daemon must unblock GFS2 once the
- * journals have been replayed.
+ * before it has made its own journal writable. To break this deadlock, the daemon must unblock GFS2
+ * once the journals have been replayed.
  */
 bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name);
 /* Return true if GFS2 has a journal ID and is blocking locking until journals are replayed. */
@@ -79,8 +79,8 @@ bool gfs2_unblock(const char *cluster, const char *ls_name);
 void gfs2_thaw_glocks(const char *cluster, const char *ls_name);
 /* Make GFS2 block lock requests. Returns false on failure; GFS2 may then continue locking. */
 bool gfs2_block(const char *cluster, const char *ls_name);
-/* Return true if GFS2 has acquired its own journal and can replay the journals of other nodes. */
-bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name);
+/* Return true if the mount has acquired its own journal, and has replayed it if necessary. */
+bool gfs2_journal_is_checked(const char *cluster, const char *ls_name);
 /* Return true if the mount is complete and read-write, so that GFS2 can replay a dirty journal. */
 bool gfs2_is_writable(const char *cluster, const char *ls_name);
 /* Return the filesystem's block device, or 0 if there is no GFS2 filesystem. */

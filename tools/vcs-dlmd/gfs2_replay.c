@@ -480,8 +480,3 @@ const char *gfs2_mark_journals_clean(struct disk *disk, uint64_t jids, struct re
 {
 	return clean_journals(disk, jids, false, stats);
 }
-
-bool gfs2_replay_is_disk_error(const char *error)
-{
-	return error == read_error || error == write_error;
-}

@@ -29,7 +29,5 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
  * completely, and not used since. Returns NULL or an error message.
  */
 const char *gfs2_mark_journals_clean(struct disk *disk, uint64_t jids, struct replay_stats *stats);
-/* Return true if @error, a result of the functions above, means that a read or write failed. */
-bool gfs2_replay_is_disk_error(const char *error);
 
 #endif

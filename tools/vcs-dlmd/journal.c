@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Group messages that coordinate the replay of GFS2 journals among lockspace members. */
+#include <errno.h>
 #include <inttypes.h>
 #include <syslog.h>
 #include "lib/clock.h"
@@ -69,7 +70,7 @@ bool journal_send_pending(struct journal *journal)
 
 /* Orphaned journals */
 
-static const char open_error[] = "cannot open the disk for writing";
+static const char write_denied_error[] = "the kernel does not allow writes to the disk";
 
 struct orphans_msg {
 	uint64_t type;
@@ -131,14 +132,29 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 	orphans->excess_members = false;
 }
 
+static const char *orphans_open_disk(const struct orphans *orphans, struct disk *disk)
+{
+	dev_t device = gfs2_get_device(orphans->cluster, orphans->ls_name);
+
+	errno = 0;
+	if (disk_open(disk, device, true))
+		return NULL;
+	/* The disk is read-only, or the kernel lacks CONFIG_BLK_DEV_WRITE_MOUNTED. */
+	if (errno == EROFS || errno == EACCES || errno == EBUSY)
+		return write_denied_error;
+	return errno == EAGAIN ? "no AIO context is available (sysctl fs.aio-max-nr)" :
+				 "cannot open the disk for writing";
+}
+
 static const char *orphans_open_disk_and_replay(const struct orphans *orphans)
 {
 	struct replay_stats stats;
 	const char *error;
 	struct disk disk;
 
-	if (!disk_open(&disk, gfs2_get_device(orphans->cluster, orphans->ls_name), true))
-		return open_error;
+	error = orphans_open_disk(orphans, &disk);
+	if (error)
+		return error;
 	error = gfs2_replay_unused_journals(&disk, orphans->used, &stats);
 	disk_close(&disk);
 	/* Log the result, except for the first mount of a clean filesystem. */
@@ -150,11 +166,12 @@ static const char *orphans_open_disk_and_replay(const struct orphans *orphans)
 
 void orphans_mark_replayed_journals_clean(const struct orphans *orphans, uint64_t jids)
 {
-	const char *error = open_error;
 	struct replay_stats stats;
+	const char *error;
 	struct disk disk;
 
-	if (disk_open(&disk, gfs2_get_device(orphans->cluster, orphans->ls_name), true)) {
+	error = orphans_open_disk(orphans, &disk);
+	if (!error) {
 		error = gfs2_mark_journals_clean(&disk, jids, &stats);
 		disk_close(&disk);
 	}
@@ -192,6 +209,11 @@ void orphans_replay(struct orphans *orphans)
 	orphans->error = error;
 	orphans->result = error ? REPLAY_FAILED : REPLAY_SUCCEEDED;
 	orphans->retry_at_ms = now_ms() + REPLAY_RETRY_MS;
+}
+
+bool orphans_replay_is_unsupported(const struct orphans *orphans)
+{
+	return !orphans->journals || orphans->error == write_denied_error;
 }
 
 bool orphans_need_peer_replay(const struct orphans *orphans)
@@ -286,7 +308,7 @@ bool orphans_send_pending(struct orphans *orphans, bool is_gfs2)
 	msg.jid = is_gfs2 ? gfs2_get_jid(orphans->cluster, orphans->ls_name) : JID_NONE;
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
-	msg.ready = gfs2_is_ready_to_replay(orphans->cluster, orphans->ls_name);
+	msg.ready = gfs2_is_writable(orphans->cluster, orphans->ls_name);
 	orphans->jid_sent = orphans_send_msg(orphans, &msg);
 	return orphans->jid_sent;
 }

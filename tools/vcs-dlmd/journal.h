@@ -37,7 +37,8 @@ bool journal_send_pending(struct journal *journal);
 enum replay_need {
 	REPLAY_NOT_NEEDED,
 	REPLAY_PREFERRED,	/* GFS2's own replay could be skipped, or could deadlock */
-	REPLAY_REQUIRED,	/* the DLM has lost the journal ID of a failed member */
+	/* The DLM has lost a failed member's journal ID, or a first mount's replay has failed. */
+	REPLAY_REQUIRED,
 };
 
 enum replay_result {
@@ -113,6 +114,8 @@ bool orphans_request_journal_ids(struct orphans *orphans);
 bool orphans_should_replay(const struct orphans *orphans);
 /* Replay every journal that no member uses, and store the outcome in @orphans->result. */
 void orphans_replay(struct orphans *orphans);
+/* After a failed replay, return true if the filesystem, disk or kernel rules out any replay. */
+bool orphans_replay_is_unsupported(const struct orphans *orphans);
 /* Call gfs2_mark_journals_clean() for the bitmap @jids, and log the outcome. */
 void orphans_mark_replayed_journals_clean(const struct orphans *orphans, uint64_t jids);
 /*

@@ -8,7 +8,6 @@
 #include "comms.h"
 #include "errors.h"
 #include "gfs2.h"
-#include "gfs2_replay.h"
 #include "lockspace_internal.h"
 #include "replay_monitor.h"
 #include "replay_order.h"
@@ -193,7 +192,7 @@ static void ls_run_journal_replay(struct lockspace *ls)
  */
 static void ls_mark_replayed_journals_clean(struct lockspace *ls)
 {
-	if (ls->replayed_jids && gfs2_is_writable(ls->cluster, ls->name)) {
+	if (gfs2_is_writable(ls->cluster, ls->name)) {
 		ls_set_in_replay(ls, true);
 		orphans_mark_replayed_journals_clean(&ls->orphans, ls->replayed_jids);
 		ls_set_in_replay(ls, false);
@@ -203,19 +202,23 @@ static void ls_mark_replayed_journals_clean(struct lockspace *ls)
 
 /*
  * Replay the journals before GFS2's first mounter does (safety.rst, S8). Returns false if the mount
- * is refused because of a disk error.
+ * is refused.
  *
  * GFS2's own replay is unsafe here: if GFS2 withdraws during that replay, it skips the remaining
- * journals, but still lets the other nodes mount. A failing disk would cause such a withdrawal, so
- * the mount is refused while that is still possible.
+ * journals, but still lets the other nodes mount. So if the daemon's replay fails, refuse the
+ * mount. A mount whose DLM has already been started can no longer be refused, and waits instead.
  */
 static bool ls_replay_before_first_mount(struct lockspace *ls)
 {
 	ls_run_journal_replay(ls);
-	if (ls->member_list.nr_members || !gfs2_replay_is_disk_error(ls->orphans.error))
+	if (!ls->orphans.error || orphans_replay_is_unsupported(&ls->orphans))
 		return true;
-	log_kmsg_error("%s: cannot mount: %s; check this node's paths to the disk", ls->name,
-		       ls->orphans.error);
+	if (ls->member_list.nr_members) {
+		ls->orphans.need = REPLAY_REQUIRED;
+		return true;
+	}
+	log_kmsg_error("%s: cannot mount: cannot replay the journals: %s; check this node's paths to the disk, or run fsck.gfs2 if a journal is corrupt",
+		       ls->name, ls->orphans.error);
 	ls->rejection = -EIO;
 	return false;
 }
@@ -251,13 +254,21 @@ static bool ls_replay_orphan_journals(struct lockspace *ls)
 /* Start the DLM if journals and node addresses are ready. Otherwise, a later call will retry. */
 static void ls_try_start_dlm(struct lockspace *ls)
 {
+	enum replay_result earlier_result = ls->orphans.result;
 	bool may_start;
 
 	if (ls->state != LS_PREPARING)
 		return;
 	may_start = ls_prepare_journal_recovery(ls);
-	ls_mark_replayed_journals_clean(ls);
-	if (!ls_replay_orphan_journals(ls))
+	/*
+	 * Disk I/O can take so long that a member leaves meanwhile. Return after any I/O, so that
+	 * the thread sees the next stop before the DLM would query that member.
+	 */
+	if (ls->replayed_jids) {
+		ls_mark_replayed_journals_clean(ls);
+		return;
+	}
+	if (!ls_replay_orphan_journals(ls) || ls->orphans.result != earlier_result)
 		return;
 	if (ls_waits_for_peer_replay(ls)) {
 		orphans_request_peer_replay(&ls->orphans);
@@ -559,7 +570,7 @@ static void ls_update_replay_stall(struct lockspace *ls)
 	/*
 	 * Skip a disk that has no I/O statistics, because even an active replay would look stalled.
 	 */
-	if (may_stall && gfs2_is_ready_to_replay(ls->cluster, ls->name) &&
+	if (may_stall && gfs2_journal_is_checked(ls->cluster, ls->name) &&
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed)
 		ls_sample_replay_progress(ls, &disk);
 	else

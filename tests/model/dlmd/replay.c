@@ -53,15 +53,11 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 const char *gfs2_mark_journals_clean(struct disk *disk, uint64_t jids, struct replay_stats *stats)
 {
 	*stats = (struct replay_stats){ 0 };
+	if (random_chance(50))
+		task_sleep(15 * SECOND);
 	model_cover("check of a replayed journal", 1);
 	gfs2_check_journals_are_replayed(&current_node()->gfs2[disk->fd], jids);
 	return NULL;
-}
-
-/* Every failed replay in the model is a failed write. */
-bool gfs2_replay_is_disk_error(const char *error)
-{
-	return error;
 }
 
 bool replay_monitor_is_usable(void)

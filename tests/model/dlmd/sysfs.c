@@ -157,8 +157,8 @@ static void read_gfs2_attr(const struct gfs2 *fs, const char *file, char *text, 
 		snprintf(text, size, "%d\n", fs->state >= WITHDRAWING);
 	else if (!strcmp(file, "status"))
 		snprintf(text, size,
-			 "Journal Checked: %d\nJournal Live: %d\nSpectator: 0\nNo Journal ID: %d\n",
-			 fs->checked, fs->state == MOUNTED, !fs->joined);
+			 "Journal Checked: %d\nJournal Live: %d\nSpectator: 0\nNo Journal ID: %d\nMounted RO: 0\nNo recovery: %d\n",
+			 fs->checked, fs->state == MOUNTED, !fs->joined, fs->state == UNMOUNTING);
 	else if (!strcmp(file, "freeze"))
 		snprintf(text, size, "%d\n", fs->freezing && fs->state == MOUNTED);
 	else if (!strcmp(file, "id"))

@@ -19,7 +19,7 @@ static struct gfs2 {
 	bool no_journal;	/* mounting, and the DLM has not recovered yet */
 	bool checked;		/* GFS2 has checked its own journal */
 	int free_log_blocks;	/* 0 until GFS2 opens its journal, and while the log is full */
-	bool spectator;
+	bool spectator, live, read_only, unmounting;
 	int journal;
 	bool remote_withdraw;
 	bool unreadable;	/* cleared by the next log message */
@@ -50,9 +50,9 @@ void __wrap_sysfs_read(char *text, size_t size, const char *dir, const char *fil
 		*text = '\0';
 	else if (!strcmp(file, "status"))
 		snprintf(text, size,
-			 "Journal Checked: %d\nNo Journal ID: %d\nSpectator: %d\nRemote Withdraw: %d\nsd_log_blks_free: %d\n",
+			 "Journal Checked: %d\nNo Journal ID: %d\nSpectator: %d\nRemote Withdraw: %d\nsd_log_blks_free: %d\nJournal Live: %d\nMounted RO: %d\nNo recovery: %d\n",
 			 fs.checked, fs.no_journal, fs.spectator, fs.remote_withdraw,
-			 fs.free_log_blocks);
+			 fs.free_log_blocks, fs.live, fs.read_only, fs.unmounting);
 	else if (!strcmp(file, "lock_module/jid"))
 		snprintf(text, size, "%d\n", fs.journal);
 	else
@@ -115,6 +115,23 @@ static void test_mount_without_a_journal_does_not_wait_for_replay(void **state)
 	assert_string_equal(actions, "");
 	fs.no_journal = true;
 	assert_false(gfs2_waits_for_replay("alpha", "data"));
+}
+
+static bool mount_is_blocked(struct gfs2 state)
+{
+	fs = state;
+	fs.blocked = true;
+	return gfs2_mount_is_blocked("alpha", "data");
+}
+
+static void test_only_an_incomplete_mount_counts_as_blocked(void **state)
+{
+	assert_true(mount_is_blocked((struct gfs2){ .checked = false }));
+	assert_true(mount_is_blocked((struct gfs2){ .read_only = true }));
+	assert_true(mount_is_blocked((struct gfs2){ .checked = true }));
+	assert_false(mount_is_blocked((struct gfs2){ .checked = true, .live = true }));
+	assert_false(mount_is_blocked((struct gfs2){ .checked = true, .read_only = true }));
+	assert_false(mount_is_blocked((struct gfs2){ .checked = true, .unmounting = true }));
 }
 
 static void test_spectator_and_nolock_mounts_wait_for_no_journal_id(void **state)
@@ -238,6 +255,7 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_gfs2_lock_state_is_derived_from_sysfs),
 		cmocka_unit_test(test_mount_without_a_journal_does_not_wait_for_replay),
+		cmocka_unit_test(test_only_an_incomplete_mount_counts_as_blocked),
 		cmocka_unit_test(test_spectator_and_nolock_mounts_wait_for_no_journal_id),
 		cmocka_unit_test(test_local_and_remote_withdrawals_are_recognized),
 		cmocka_unit_test(test_withdrawal_during_the_replay_of_a_mount_needs_a_fence),

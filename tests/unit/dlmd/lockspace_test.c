@@ -103,21 +103,19 @@ void __wrap_tcp_abort_connects(const struct sockaddr_storage *peer)
 {
 }
 
+static const char *replay_error;
+
 void __wrap_orphans_replay(struct orphans *orphans)
 {
 	replayed_orphans = true;
+	orphans->error = replay_error;
 }
 
-static bool waits_for_journal_id, replay_has_disk_error;
+static bool waits_for_journal_id;
 
 bool __wrap_gfs2_waits_for_journal_id(const char *name, const char *ls)
 {
 	return waits_for_journal_id;
-}
-
-bool __wrap_gfs2_replay_is_disk_error(const char *error)
-{
-	return replay_has_disk_error;
 }
 
 static unsigned int nr_passes;
@@ -443,7 +441,7 @@ static void test_journals_are_replayed_for_a_possible_first_mounter(void **state
 	static const struct {
 		const char *name;
 		size_t nr_before, nr_after;
-		bool has_journal, peer_has_journal, disk_error, replays, refuses;
+		bool has_journal, peer_has_journal, fails, unknown_format, replays, refuses, waits;
 	} cases[] = {
 		{ "only mount", 0, 1, .replays = true },
 		{ "peer has no journal", 0, 2, .replays = true },
@@ -451,8 +449,9 @@ static void test_journals_are_replayed_for_a_possible_first_mounter(void **state
 		{ "peer departs", 2, 1, .replays = true },
 		{ "peer departs after the mount", 2, 1, .has_journal = true },
 		{ "peer joins", 1, 2, .replays = false },
-		{ "disk error", 0, 1, .disk_error = true, .replays = true, .refuses = true },
-		{ "disk error after the DLM's start", 2, 1, .disk_error = true, .replays = true },
+		{ "error", 0, 1, .fails = true, .replays = true, .refuses = true },
+		{ "error after the start", 2, 1, .fails = true, .replays = true, .waits = true },
+		{ "unknown format", 0, 1, .fails = true, .unknown_format = true, .replays = true },
 	}, *c;
 
 	for (c = cases; c < cases + ARRAY_SIZE(cases); c++) {
@@ -470,7 +469,8 @@ static void test_journals_are_replayed_for_a_possible_first_mounter(void **state
 		ls_on_group_start(NULL, &change, ls);
 		waits_for_journal_id = false;
 		replayed_orphans = false;
-		replay_has_disk_error = c->disk_error;
+		replay_error = c->fails ? "some error" : NULL;
+		ls->orphans.journals = c->unknown_format ? 0 : 2;
 
 		ls_replay_orphan_journals(ls);
 		if (replayed_orphans)
@@ -479,9 +479,11 @@ static void test_journals_are_replayed_for_a_possible_first_mounter(void **state
 		ls->orphans.used = c->peer_has_journal;
 		continues = ls_replay_orphan_journals(ls);
 		if (replayed_orphans != c->replays || continues == c->refuses ||
-		    ls->rejection != (c->refuses ? -EIO : 0))
+		    ls->rejection != (c->refuses ? -EIO : 0) ||
+		    (ls->orphans.need == REPLAY_REQUIRED) != c->waits)
 			fail_msg("%s: wrong decision", c->name);
 	}
+	replay_error = NULL;
 	replayed_orphans = false;
 }
 

@@ -40,7 +40,7 @@ int gfs2_get_jid(const char *cluster, const char *ls_name)
 	return journal;
 }
 
-bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name)
+bool gfs2_is_writable(const char *cluster, const char *ls_name)
 {
 	return is_ready;
 }
