@@ -251,7 +251,7 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 	i = cman_replay_add_sender(&remote->replay,
 				   cman_member_incarnation(engine->sm,
 							   packet->outer.nodeid),
-				   &packet->outer, now_ms);
+				   &packet->outer, now_ms, cman_max_packet_delay_ms(engine));
 	verified = &remote->verified[i];
 	cman_addr_from_wire(&addr, &ctl->addr);
 	/*

@@ -102,13 +102,19 @@ enum cman_replay_verdict cman_replay_check_and_update(struct cman_replay *replay
 	return CMAN_REPLAY_ACCEPT;
 }
 
+static bool replay_packet_is_timely(const struct cman_sender *sender,
+				    const struct cman_outer *outer, u64 now_ms, u32 late_ms)
+{
+	return (s32)((u32)now_ms - outer->sent_ms - sender->clock_offset_ms) <= (s32)late_ms;
+}
+
 bool cman_replay_packet_is_recent(struct cman_replay *replay, const struct cman_outer *outer,
 				  u64 now_ms, u32 late_ms)
 {
 	const struct cman_sender *sender = replay_find_sender(replay, outer->incarnation);
 
 	return sender && sender->top - outer->seq < CMAN_REPLAY_BITS &&
-	       (s32)((u32)now_ms - outer->sent_ms - sender->clock_offset_ms) <= (s32)late_ms;
+	       replay_packet_is_timely(sender, outer, now_ms, late_ms);
 }
 
 static struct cman_sender *replay_new_sender(struct cman_replay *replay, u64 member,
@@ -127,19 +133,26 @@ static struct cman_sender *replay_new_sender(struct cman_replay *replay, u64 mem
 }
 
 u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
-			   const struct cman_outer *outer, u64 now_ms)
+			   const struct cman_outer *outer, u64 now_ms, u32 late_ms)
 {
 	struct cman_sender *sender = replay_find_sender(replay, outer->incarnation);
 
 	if (!sender)
 		sender = replay_new_sender(replay, member, outer->incarnation, now_ms);
-	if (replay_window_accept_seq(sender, outer->seq) && outer->seq >= sender->latest_seq) {
+	if (!replay_window_accept_seq(sender, outer->seq) || outer->seq < sender->latest_seq)
+		return sender - replay->senders;
+	sender->last_rx_ms = now_ms;
+	/*
+	 * A reply that merely confirms the clock offset must not supersede any packet. An attacker
+	 * can provoke probes, and could forward their replies over a faster link, so that every
+	 * heartbeat on the slower link would be dropped as outdated.
+	 */
+	if (!sender->latest_seq || !replay_packet_is_timely(sender, outer, now_ms, late_ms)) {
 		if (!sender->latest_seq)
 			memset(sender->seen, 0xff, sizeof(sender->seen));
 		sender->latest_seq = outer->seq;
 		sender->join_seq = max_t(u64, sender->join_seq, outer->seq);
 		sender->clock_offset_ms = (u32)now_ms - outer->sent_ms;
-		sender->last_rx_ms = now_ms;
 	}
 	return sender - replay->senders;
 }

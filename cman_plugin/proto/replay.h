@@ -76,13 +76,17 @@ bool cman_replay_packet_is_recent(struct cman_replay *replay, const struct cman_
  * cman_replay_add_sender() - record a valid probe reply
  * @replay: state of the sending node
  * @member: the node's incarnation in the view, or 0; its replay window is never recycled
- * @outer: header of the reply; packets sent before the reply are rejected from now on
+ * @outer: header of the reply
  * @now_ms: monotonic time
+ * @late_ms: maximum extra delay of a time-sensitive packet
+ *
+ * The first reply from an incarnation makes all its earlier packets invalid. A later reply
+ * supersedes earlier packets only if it is late. It then also corrects the sender's clock offset.
  *
  * Return: the index of the incarnation in @replay->senders.
  */
 u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
-			   const struct cman_outer *outer, u64 now_ms);
+			   const struct cman_outer *outer, u64 now_ms, u32 late_ms);
 
 /*
  * Return true if two hosts are using the node ID that @replay tracks. That is the case if two

@@ -30,7 +30,7 @@ static void verify_sender(struct cman_replay *r, u64 member, u64 incarnation, u6
 		.sent_ms = (u32)(now_ms - 2 - 12345),
 	};
 
-	cman_replay_add_sender(r, member, &outer, now_ms);
+	cman_replay_add_sender(r, member, &outer, now_ms, LATE);
 }
 
 static enum cman_replay_verdict check_seq(struct cman_replay *r, u64 incarnation, u64 seq)
@@ -134,6 +134,17 @@ static void late_probe_reply_does_not_allow_older_join_test(struct kunit *test)
 }
 
 /* A delayed REFUSED is dropped. Otherwise, it would abort a join that has since been admitted. */
+/* An attacker forwards each probe reply over a link that is faster than that of the heartbeats. */
+static void timely_probe_reply_does_not_supersede_a_heartbeat_test(struct kunit *test)
+{
+	struct cman_replay r = { };
+
+	verify_sender(&r, 0, INCARNATION, 1, BEAT);
+	verify_sender(&r, 0, INCARNATION, 3, 2 * BEAT + 3);
+	KUNIT_EXPECT_EQ(test, check_replay(&r, INCARNATION, 2, HELLO, 2 * BEAT, 2 * BEAT + 10),
+			CMAN_REPLAY_ACCEPT);
+}
+
 static void delayed_refusal_is_dropped_test(struct kunit *test)
 {
 	struct cman_replay r = { };
@@ -156,15 +167,16 @@ static void packet_withheld_during_pause_is_dropped_test(struct kunit *test)
 {
 	static const u8 types[] = { HELLO, CMAN_MSG_JOIN, CMAN_MSG_REFUSED, CMAN_MSG_EVICTED };
 	u64 now = 10000, resumed = now + 3600000;
+	struct cman_outer reply = { .incarnation = INCARNATION, .seq = 3, .sent_ms = now - 12345 };
 	u32 i;
 
 	for (i = 0; i < ARRAY_SIZE(types); i++) {
 		struct cman_replay r = { };
 
 		verify_sender(&r, 0, INCARNATION, 1, now);
-		verify_sender(&r, 0, INCARNATION, 3, resumed);
+		cman_replay_add_sender(&r, 0, &reply, resumed, LATE);
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-				check_replay(&r, INCARNATION, 2, types[i], resumed, resumed + 2));
+				check_replay(&r, INCARNATION, 2, types[i], now, resumed + 2));
 	}
 }
 
@@ -341,6 +353,7 @@ static struct kunit_case cman_replay_cases[] = {
 	KUNIT_CASE(heartbeat_older_than_latest_is_dropped_test),
 	KUNIT_CASE(reordered_join_and_heartbeat_are_accepted_test),
 	KUNIT_CASE(late_probe_reply_does_not_allow_older_join_test),
+	KUNIT_CASE(timely_probe_reply_does_not_supersede_a_heartbeat_test),
 	KUNIT_CASE(delayed_refusal_is_dropped_test),
 	KUNIT_CASE(packet_withheld_during_pause_is_dropped_test),
 	KUNIT_CASE(late_heartbeat_triggers_probe_test),

@@ -107,7 +107,7 @@ static bool passes_replay_check(const struct sim *sim, struct sim_inc *inc,
 		outer.seq--;
 		cman_replay_add_sender(replay,
 				       cman_member_incarnation(inc->sm, nodeid),
-				       &outer, sim->now);
+				       &outer, sim->now, late_ms);
 		outer.seq++;
 		verdict = cman_replay_check_and_update(replay, &outer, type, sim->now, late_ms);
 	}
