@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Four nodes of which two fail: the tie-breaker, and "vcsctl quorum force"."""
 
+import signal
+
 import pytest
 
 from stack import configuration, gfs2
@@ -150,3 +152,19 @@ def test_fenced_node_does_not_rejoin_a_cluster_with_forced_quorum(lab):
     boot_and_start_unit(cluster, 4)
     configuration.wait_output(lab.hosts[4], 'status',
                               'not joining: quorum was forced, and the missing nodes')
+
+
+@pytest.mark.slow
+def test_interrupted_override_does_not_leave_nodes_declared_off(lab):
+    """The records would keep vcs-fenced from powering the nodes on after a later fence."""
+    find_records = 'find /run/vcs /var/lib/vcs -name "*.off"; :'
+    configuration.start_cluster(lab)
+    lab.network.partition([1, 2], [3, 4])
+    configuration.wait_output(lab.hosts[3], 'status', 'vcsctl quorum force -h')
+    since = lab.cursor()
+    command = lab.hosts[3].spawn(f'exec vcsctl {FORCE}', 'force')
+    lab.wait_for('checking the network', 3, 'force', since)
+    assert lab.hosts[3].run(find_records)
+    command.kill(signal.SIGINT)
+    assert command.wait() != 0
+    assert not lab.hosts[3].run(find_records)

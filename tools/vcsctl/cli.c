@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,6 +42,15 @@ static void print_error(int code, const char *where, const char *text)
 	json_dumpf(error, stdout, JSON_COMPACT);
 	putchar('\n');
 	json_decref(error);
+}
+
+void vcsctl_set_termination_handler(void (*handler)(int))
+{
+	signal(SIGHUP, handler);
+	signal(SIGINT, handler);
+	signal(SIGPIPE, handler);
+	signal(SIGQUIT, handler);
+	signal(SIGTERM, handler);
 }
 
 int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)

@@ -444,15 +444,6 @@ static int verify_and_trust_power_devices(struct fence_test *test, int agents_re
 	return ret ?: agents_ret;
 }
 
-static void set_termination_signal_handler(sighandler_t handler)
-{
-	signal(SIGHUP, handler);
-	signal(SIGINT, handler);
-	signal(SIGPIPE, handler);
-	signal(SIGQUIT, handler);
-	signal(SIGTERM, handler);
-}
-
 /*
  * Fence the target with all tested devices, verify the effect, then switch the power devices back
  * on. Run the action "on" even if an agent failed, because the agent's device may have cut the
@@ -465,7 +456,7 @@ static int fence_and_restore_target(struct fence_test *test)
 	uint64_t begin;
 
 	/* Ignore signals, because an interruption would leave the node powered off. */
-	set_termination_signal_handler(SIG_IGN);
+	vcsctl_set_termination_handler(SIG_IGN);
 	add_provisional_distrust(test);
 	begin = now_ms();
 	for_each_tested_device(device, test) {
@@ -483,7 +474,7 @@ static int fence_and_restore_target(struct fence_test *test)
 	for_each_tested_device(device, test)
 		if (device <= last)
 			restore_ret = restore_power_or_print_hint(test, device) ?: restore_ret;
-	set_termination_signal_handler(SIG_DFL);
+	vcsctl_set_termination_handler(SIG_DFL);
 	ret = ret ?: restore_ret ?: wait_for_target_restored(test);
 	if (ret)
 		return ret;

@@ -18,6 +18,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -73,7 +74,7 @@ struct override {
 	bool unverified;
 	/*
 	 * For each of @nodes, whether this command has recorded the node as powered off. These
-	 * records are removed if the override fails.
+	 * records are removed if the override fails or is interrupted.
 	 */
 	bool recorded[VCS_NODELIST_MAX_NODES];
 };
@@ -719,13 +720,40 @@ static int refuse_if_maybe_storage_fenced(const struct override *override)
 			   override_node_label(override, found));
 }
 
+static void unmark_nodes_declared_off(const struct override *override)
+{
+	for (size_t i = 0; i < override->nr_nodes; i++)
+		if (override->recorded[i])
+			declared_off_remove_record(override->conf.cluster,
+						   override->nodes[i].nodeid);
+}
+
+static const struct override *running_override;
+static pid_t running_pid;	/* child processes inherit the signal handler */
+
+static void unmark_nodes_and_terminate(int signo)
+{
+	if (getpid() == running_pid)
+		unmark_nodes_declared_off(running_override);
+	signal(signo, SIG_DFL);
+	raise(signo);
+}
+
 static int verify_no_activity_then_fence(struct override *override)
 {
+	int ret = VCSCTL_OK;
+
+	running_override = override;
+	running_pid = getpid();
+	vcsctl_set_termination_handler(unmark_nodes_and_terminate);
 	mark_nodes_declared_off(override);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
-	if (check_no_network_activity(override) || verify_no_writers_then_fence(override))
-		return VCSCTL_ERROR;
-	return VCSCTL_OK;
+	if (check_no_network_activity(override) || verify_no_writers_then_fence(override)) {
+		unmark_nodes_declared_off(override);
+		ret = VCSCTL_ERROR;
+	}
+	vcsctl_set_termination_handler(SIG_DFL);
+	return ret;
 }
 
 int override_verify_and_fence(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids,
@@ -739,11 +767,8 @@ int override_verify_and_fence(struct vcsctl *ctl, const char *cluster, const uin
 	      check_nodes_are_not_live_members(&override) ?:
 	      refuse_if_maybe_storage_fenced(&override) ?:
 	      verify_no_activity_then_fence(&override);
-	while (nr--) {
-		if (ret && override.recorded[nr])
-			declared_off_remove_record(override.conf.cluster, nodeids[nr]);
+	while (nr--)
 		target_free(override.targets[nr]);
-	}
 	json_decref(override.snapshot.journal_ids);
 	json_decref(override.snapshot.groups);
 	json_decref(override.snapshot.members);
