@@ -344,6 +344,74 @@ def test_node_that_drops_only_new_connections_is_not_evicted(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(hosts=4)
+def test_dlm_fails_over_if_another_host_takes_a_nodes_address(lab):
+    """Host 4 is not a member. It replies to pings, and accepts connections on the DLM's port."""
+    cluster = Cluster(lab, [1, 2, 3])
+    cluster.form()
+    filesystem = mount_and_write(cluster)
+    stranger, address = lab.hosts[4], lab.hosts[2].addresses[0]
+    stranger.run(f'exec ip address add {address}/24 dev eth0')
+    stranger.start(f"exec nc -ll -p {gfs2.DLM_PORT} -e sh -c 'cat >/dev/null'")
+    mac = stranger.read('/sys/class/net/eth0/address').strip()
+    since = lab.cursor()
+    lab.run_on_all(f'exec ip neighbour replace {address} lladdr {mac} dev eth0', [1, 3])
+    for nodeid in 1, 3:
+        lab.wait_for('link 0 does not carry .* to node 2', nodeid, 'dlmd', since, 20)
+    filesystem.write_on_all()
+    assert not lab.events.find('^off', source='power', since=since)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['userbridge'])
+@pytest.mark.parametrize('problem', ['empty-file', 'late-name', 'hung-resolver'])
+def test_dlm_fails_over_despite_a_problem_with_corosync_conf(lab, problem):
+    """Corosync is not reloaded, so it keeps using both links."""
+    path = '/etc/corosync/corosync.conf'
+    add_names = 'for i in 1 2 3; do echo 10.88.0.$i backup$i; done >>/etc/hosts'
+    before_start, after_start = {
+        'empty-file': (':', f': >{path}'),
+        'late-name': (':', add_names),
+        'hung-resolver': (add_names,
+                          'sed -i /backup/d /etc/hosts; '
+                          'echo nameserver 10.77.0.53 >/etc/resolv.conf; '
+                          'ip neighbour add 10.77.0.53 lladdr 02:00:00:00:00:01 dev eth0; '
+                          f'touch {path}'),
+    }[problem]
+    cluster = Cluster(lab)
+    cluster.form()
+    if problem != 'empty-file':
+        lab.hosts[2].run(f"sed -i 's/ring1_addr: 10.88.0./ring1_addr: backup/' {path}")
+    lab.hosts[2].run(before_start)
+    filesystem = mount_and_write(cluster)
+    lab.hosts[2].run(after_start)
+    # No event shows that vcs-dlmd has read the file again, which it does every two seconds.
+    lab.sleep(3)
+
+    # Break only the DLM's path, because corosync in its default link mode might evict the node.
+    since = lab.cursor()
+    lab.hosts[2].run('exec ip rule add priority 30000 to 10.77.0.0/24 ipproto icmp blackhole')
+    lab.wait_for('has moved from link 0 to link 1', 2, 'dlmd', since, STALL_LIMIT)
+    filesystem.write_on_all()
+
+
+@pytest.mark.slow
+@pytest.mark.lab(links=1)
+def test_dlmd_does_not_evict_a_node_before_the_failure_timeout(lab):
+    cluster = Cluster(lab, options='callback_timeout=5')
+    cluster.form()
+    filesystem = mount_and_write(cluster)
+    lab.hosts[1].run('exec vcsctl cluster set lab failure_timeout=20000')
+    since = lab.cursor()
+    lab.network.partition([1, 2], [3])
+    # Nothing must happen, so there is no event to wait for.
+    lab.sleep(15)
+    assert not lab.events.find('^off', source='power', since=since)
+    lab.network.heal()
+    filesystem.write_on_all()
+
+
+@pytest.mark.slow
 @pytest.mark.lab(dlm=False, software=nft.SOFTWARE)
 def test_confirm_is_refused_while_the_node_sends_on_link_1(lab):
     cluster = configuration.start_cluster(lab)

@@ -116,6 +116,7 @@ static void parse_nodelist(const struct vcs_message *message, void *arg)
 struct corosync_reader {
 	struct cluster_links *links;
 	struct cluster_links old;
+	bool is_retry;		/* the file has not changed since it was last read */
 };
 
 static bool has_multiple_rings(const struct corosync_node *section)
@@ -151,21 +152,34 @@ static void add_corosync_node(void *arg, const struct corosync_node *section)
 			freeaddrinfo(found);
 			continue;
 		}
-		log_text(LOG_WARNING,
-			 "cannot resolve \"%s\" in %s; replace the name with an IP address",
-			 host, COROSYNC_CONF_PATH);
+		if (!reader->is_retry)
+			log_text(LOG_WARNING,
+				 "cannot resolve \"%s\" in %s; replace the name with an IP address",
+				 host, COROSYNC_CONF_PATH);
 		if (old)
 			node->addr[link] = old->addr[link];
+		reader->links->has_unresolved_name = true;
 	}
 }
 
-static void read_corosync_conf(struct cluster_links *links, FILE *file, struct timespec mtime)
+static void read_corosync_conf_if_needed(struct cluster_links *links, FILE *file,
+					 struct timespec mtime)
 {
-	struct corosync_reader reader = { links, *links };
+	struct corosync_reader reader = {
+		.links = links,
+		.old = *links,
+		.is_retry = !memcmp(&mtime, &links->corosync_mtime, sizeof(mtime)),
+	};
 
-	links->corosync_mtime = mtime;
+	if (reader.is_retry && !links->has_unresolved_name)
+		return;
 	links->nr = 0;
+	links->has_unresolved_name = false;
 	corosync_conf_walk_nodes(file, add_corosync_node, &reader);
+	/* Corosync cannot have loaded a file without this node, such as a half-written one. */
+	if (!cluster_links_find(links, links->local_nodeid))
+		*links = reader.old;
+	links->corosync_mtime = mtime;
 }
 
 static void parse_local_nodeid_if_userbridge(const struct vcs_message *message, void *nodeid)
@@ -189,10 +203,9 @@ static bool update_from_corosync(struct cluster_links *links, struct vcs_client 
 	file = fopen(COROSYNC_CONF_PATH, "re");
 	if (!file)
 		return false;
-	if (!fstat(fileno(file), &st) &&
-	    memcmp(&st.st_mtim, &links->corosync_mtime, sizeof(st.st_mtim)))
-		read_corosync_conf(links, file, st.st_mtim);
 	links->local_nodeid = nodeid;
+	if (!fstat(fileno(file), &st))
+		read_corosync_conf_if_needed(links, file, st.st_mtim);
 	fclose(file);
 	return true;
 }

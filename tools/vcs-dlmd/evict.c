@@ -2,6 +2,7 @@
 /* Quorum checks and fence requests for nodes that stall the DLM. */
 #include <libvcs.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <syslog.h>
 #include "lib/clock.h"
 #include "lib/log.h"
@@ -17,7 +18,7 @@ struct view {
 	uint32_t votes;		/* total votes of the members other than @victims */
 	bool has_tie_breaker;	/* the tie-breaker is a member and not in @victims */
 	uint32_t quorum, expected_votes, tie_breaker;
-	uint32_t timeout_ms;
+	uint32_t callback_timeout_ms, failure_timeout_ms;
 	uint64_t suspects, lossy;
 	/* If not NULL, receives the addresses of the cluster members that are not in @nodes. */
 	struct reference_nodes *ref_nodes;
@@ -44,7 +45,8 @@ static void parse_cluster_reply(const struct vcs_message *message, void *arg)
 	view->quorum = vcs_message_u32(message, VCS_A_QUORUM);
 	view->expected_votes = vcs_message_u32(message, VCS_A_EXPECTED_VOTES);
 	view->tie_breaker = vcs_message_u32(message, VCS_A_TIE_BREAKER);
-	view->timeout_ms = vcs_message_u32(message, VCS_A_CALLBACK_TIMEOUT_MS);
+	view->callback_timeout_ms = vcs_message_u32(message, VCS_A_CALLBACK_TIMEOUT_MS);
+	view->failure_timeout_ms = vcs_message_u32(message, VCS_A_FAILURE_TIMEOUT_MS);
 }
 
 static void parse_node_reply(const struct vcs_message *message, void *arg)
@@ -76,12 +78,15 @@ static bool query_cluster(struct view *view)
 	return !vcs_client_call(client, parse_cluster_reply, view);
 }
 
-uint32_t evict_callback_timeout_ms(void)
+uint32_t evict_timeout_ms(void)
 {
 	struct view view = { 0 };
 
 	/* After an upgrade, an old module that does not report the timeout may still be loaded. */
-	return query_cluster(&view) && view.timeout_ms ? view.timeout_ms : UINT32_MAX;
+	if (!query_cluster(&view) || !view.callback_timeout_ms)
+		return UINT32_MAX;
+	/* A node that is cut off stays a member for the failure timeout, so wait a little longer. */
+	return MAX(view.callback_timeout_ms, view.failure_timeout_ms + view.failure_timeout_ms / 4);
 }
 
 static bool query_nodes(struct view *view)
@@ -198,7 +203,7 @@ void evict_partitioned_nodes(const struct link *nodes, size_t nr, size_t local,
 	if (!all_nodes_are_members(&view))
 		return;
 	if (!victims && now_ms() >= next_log_ms) {
-		next_log_ms = now_ms() + view.timeout_ms;
+		next_log_ms = now_ms() + view.callback_timeout_ms;
 		log_text(LOG_ERR,
 			 "connections to TCP port %d are stalled, but no node can be fenced: the remaining nodes would lose quorum",
 			 REACH_PORT);

@@ -10,8 +10,11 @@
 
 /* Connect to the core. Returns false after logging an error. */
 bool evict_init(const char *cluster);
-/* Return the cluster's callback timeout, or UINT32_MAX if it is unknown. */
-uint32_t evict_callback_timeout_ms(void);
+/*
+ * Return how long a fault may last before a node is evicted, or UINT32_MAX if that is unknown. This
+ * is the cluster's callback timeout, unless the failure timeout is nearly as long or longer.
+ */
+uint32_t evict_timeout_ms(void);
 /*
  * Evict nodes to resolve broken links, unless the survivors would lose quorum. All nodes call this
  * with the same bitmaps (see partition_choose_victims()), but only one node requests the fences.

@@ -8,7 +8,10 @@
  * peer's daemon. No state is saved in a handover: the routes stay in the kernel, and the next
  * daemon corrects each peer's route as soon as that peer has replied to a ping.
  *
- * Locking: @lock protects all variables, because other threads report stalls and stop the failover.
+ * A second thread reads the configuration, because resolving a host name in corosync.conf can take
+ * a long time, especially when a link has failed.
+ *
+ * Locking: @lock protects all variables except @cluster and @client, which only that thread uses.
  */
 #include <errno.h>
 #include <poll.h>
@@ -48,6 +51,8 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static const char *cluster;
 static struct vcs_client *client;
 static struct cluster_links config;
+static bool config_is_new;		/* @config has not been applied yet */
+static pthread_cond_t config_read = PTHREAD_COND_INITIALIZER;
 /*
  * This node's address on each link. The addresses are all zero if no failover is possible, that is,
  * if no peer shares several links with this node.
@@ -119,8 +124,9 @@ static void peer_update_route(struct peer *peer)
 	unsigned int usable = peer->replied & ~peer->unroutable, old = peer->choice.link;
 	int ret;
 
-	if (failover_count_down_to_tcp_test(&peer->choice, usable) &&
-	    failover_record_tcp_test(&peer->choice, usable, peer_test_tcp(peer)))
+	if (failover_handle_peer_report(&peer->choice, usable) ||
+	    (failover_count_down_to_tcp_test(&peer->choice, usable) &&
+	     failover_record_tcp_test(&peer->choice, usable, peer_test_tcp(peer))))
 		log_text(LOG_WARNING,
 			 "link %u does not carry the DLM's traffic to node %u; check the link's MTU, and that its firewalls allow TCP port %d",
 			 old, peer->links.nodeid, REACH_PORT);
@@ -235,38 +241,53 @@ static void apply_config(void)
 		failover_del_loopback_address(&self->addr[0]);
 }
 
-static void refresh_config(void)
+/* Update @links. Returns false if the configuration is unknown, and the routes must stay. */
+static bool read_config(struct cluster_links *links)
 {
+	if (cluster_links_update(links, client, cluster))
+		return true;
 	/*
 	 * After this node has left the cluster, keep the routes until the DLM's last lockspace is
 	 * gone.
 	 */
-	if (!cluster_links_update(&config, client, cluster)) {
-		if (!dlm_has_lockspaces())
-			memset(&config, 0, sizeof(config));
-		else if (!config.nr)
-			return;
-	}
-	apply_config();
+	if (dlm_has_lockspaces())
+		return links->nr;
+	memset(links, 0, sizeof(*links));
+	return true;
 }
 
-static void *failover_main(void *unused)
+static void *failover_config_main(void *unused)
 {
-	uint64_t refresh_at_ms = 0;
-	int sleep_ms;
+	struct cluster_links latest = { 0 };
 
+	(void)unused;
+	for (;;) {
+		if (read_config(&latest)) {
+			pthread_mutex_lock(&lock);
+			config = latest;
+			config_is_new = true;
+			pthread_cond_signal(&config_read);
+			pthread_mutex_unlock(&lock);
+		}
+		poll(NULL, 0, REFRESH_MS);
+	}
+	return NULL;
+}
+
+static void *failover_ping_main(void *unused)
+{
 	(void)unused;
 	for (;;) {
 		pthread_mutex_lock(&lock);
 		ping_round_end();
-		if (now_ms() >= refresh_at_ms) {
-			refresh_config();
-			refresh_at_ms = now_ms() + REFRESH_MS;
-		}
+		while (!local.addr[0].family && !config_is_new)
+			pthread_cond_wait(&config_read, &lock);
+		if (config_is_new)
+			apply_config();
+		config_is_new = false;
 		ping_round_begin();
-		sleep_ms = local.addr[0].family ? FAILOVER_ROUND_MS : REFRESH_MS;
 		pthread_mutex_unlock(&lock);
-		poll(NULL, 0, sleep_ms);
+		poll(NULL, 0, FAILOVER_ROUND_MS);
 	}
 	return NULL;
 }
@@ -281,7 +302,8 @@ bool failover_start(const char *name)
 		log_text(LOG_ERR, "%s", e.text);
 		return false;
 	}
-	err = thread_start(failover_main, NULL, GROUP_THREAD_STACK);
+	err = thread_start(failover_ping_main, NULL, GROUP_THREAD_STACK) ?:
+	      thread_start(failover_config_main, NULL, GROUP_THREAD_STACK);
 	if (err)
 		log_text(LOG_ERR, "cannot start a thread: %s", strerror(err));
 	return !err;
@@ -294,6 +316,15 @@ void failover_mark_peer_stalled(uint32_t nodeid)
 		return;
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
 		peers[i].choice.is_stalled |= peers[i].links.nodeid == nodeid;
+	pthread_mutex_unlock(&lock);
+}
+
+void failover_note_peer_report(uint32_t nodeid)
+{
+	if (pthread_mutex_trylock(&lock))
+		return;
+	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
+		peers[i].choice.peer_reports_fault |= peers[i].links.nodeid == nodeid;
 	pthread_mutex_unlock(&lock);
 }
 

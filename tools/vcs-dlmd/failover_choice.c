@@ -75,6 +75,25 @@ bool failover_count_down_to_tcp_test(struct failover_choice *choice, unsigned in
 	return false;
 }
 
+static void reject_link(struct failover_choice *choice, unsigned int others)
+{
+	choice->rejected |= 1U << choice->link;
+	choice->penalty[choice->link] = FAILBACK_ROUNDS;
+	switch_link(choice, best_link(choice, others));
+	choice->penalty[choice->link] = 0;
+}
+
+bool failover_handle_peer_report(struct failover_choice *choice, unsigned int replied)
+{
+	unsigned int others = replied & ~(1U << choice->link) & ~choice->rejected;
+	bool rejects = choice->peer_reports_fault && others;
+
+	choice->peer_reports_fault = false;
+	if (rejects)
+		reject_link(choice, others);
+	return rejects;
+}
+
 bool failover_record_tcp_test(struct failover_choice *choice, unsigned int replied, bool passed)
 {
 	unsigned int others = alternative_links(choice, replied);
@@ -87,9 +106,6 @@ bool failover_record_tcp_test(struct failover_choice *choice, unsigned int repli
 	choice->is_stalled = false;
 	if (passed)
 		return false;
-	choice->rejected |= 1U << choice->link;
-	choice->penalty[choice->link] = FAILBACK_ROUNDS;
-	switch_link(choice, best_link(choice, others));
-	choice->penalty[choice->link] = 0;
+	reject_link(choice, others);
 	return true;
 }

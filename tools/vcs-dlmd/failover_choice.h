@@ -12,6 +12,9 @@
  * A firewall may pass the probes on a link but drop the DLM's packets. TCP is therefore tested
  * after each link switch, and whenever the DLM's connection to the peer is stalled. The traffic
  * moves to another link if two consecutive tests fail.
+ *
+ * A host that has taken over the peer's address on a link passes all these tests. So the traffic
+ * also moves if the peer reports in a group message that it cannot reach this node.
  */
 #ifndef DLMD_FAILOVER_CHOICE_H
 #define DLMD_FAILOVER_CHOICE_H
@@ -46,6 +49,8 @@ struct failover_choice {
 	bool is_retest_due;
 	/* The caller sets this flag if the DLM's connection is stalled. A TCP test clears it. */
 	bool is_stalled;
+	/* The caller sets this flag if only the peer finds the DLM's connection broken. */
+	bool peer_reports_fault;
 };
 
 /*
@@ -58,6 +63,8 @@ void failover_choose_link(struct failover_choice *choice, unsigned int replied);
  * TCP on the chosen link, and pass the result to failover_record_tcp_test().
  */
 bool failover_count_down_to_tcp_test(struct failover_choice *choice, unsigned int replied);
+/* Call this once in each round. Returns true if a report of the peer has rejected the link. */
+bool failover_handle_peer_report(struct failover_choice *choice, unsigned int replied);
 /* Returns true if the chosen link has been rejected and replaced by another link in @replied. */
 bool failover_record_tcp_test(struct failover_choice *choice, unsigned int replied, bool passed);
 

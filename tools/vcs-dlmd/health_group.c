@@ -745,7 +745,7 @@ static bool probe_and_update_links(struct health_report *own)
 	links_update_fault_state(links, nr_links, local, loss_delays_dlm);
 
 	members = evict_find_cluster_members(links, nr_links);
-	timeout_ms = evict_callback_timeout_ms();
+	timeout_ms = evict_timeout_ms();
 	for (i = 0; i < nr_links; i++) {
 		/* Restart the link's eviction timeout while the peer is not a cluster member. */
 		if (!(members & BIT(i)))
@@ -798,7 +798,7 @@ static void sample_local_stall(struct health_report *own)
 		own->stall = health;
 	own->stall_expired = stall == STALL_DEADLOCK &&
 			     timeout_is_nearly_expired(now - since_ms + STALL_WINDOW_MS,
-						       evict_callback_timeout_ms());
+						       evict_timeout_ms());
 }
 
 static void run_health_check(void)
@@ -820,6 +820,9 @@ static void run_health_check(void)
 			failover_mark_peer_stalled(links[i].nodeid);
 	if ((stalled || any_link_is_broken()) && !probe_and_update_links(&own))
 		return;
+	for (size_t i = 0; i < nr_links; i++)
+		if ((reports[i].broken & BIT(local)) && !links[i].fault)
+			failover_note_peer_report(links[i].nodeid);
 	sample_local_stall(&own);
 	own.claims = get_claimed_reset_tokens();
 	local_report = own;
@@ -830,7 +833,7 @@ static void run_health_check(void)
 	 * skipped last time to preserve quorum.
 	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
-	    (own.expired && now_ms() - last_report_ms >= evict_callback_timeout_ms()))
+	    (own.expired && now_ms() - last_report_ms >= evict_timeout_ms()))
 		send_health_report(&own, VCS_NO_RECOVERY);
 }
 

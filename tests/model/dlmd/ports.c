@@ -100,6 +100,10 @@ void failover_mark_peer_stalled(uint32_t nodeid)
 {
 }
 
+void failover_note_peer_report(uint32_t nodeid)
+{
+}
+
 void failover_stop(void)
 {
 }

@@ -147,6 +147,19 @@ static void test_tcp_is_not_tested_without_another_link(void **state)
 	assert_false(failover_count_down_to_tcp_test(&choice, LINK0));
 }
 
+static void test_report_of_the_peer_rejects_each_link_only_once(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	assert_false(failover_handle_peer_report(&choice, BOTH));
+	choice.peer_reports_fault = true;
+	assert_true(failover_handle_peer_report(&choice, BOTH));
+	assert_int_equal(choice.link, 1);
+	choice.peer_reports_fault = true;
+	assert_false(failover_handle_peer_report(&choice, BOTH));
+	assert_int_equal(choice.link, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -161,6 +174,7 @@ int main(void)
 		cmocka_unit_test(test_one_failed_tcp_test_does_not_switch_links),
 		cmocka_unit_test(test_blocked_links_are_retried_only_while_the_dlm_is_stalled),
 		cmocka_unit_test(test_tcp_is_not_tested_without_another_link),
+		cmocka_unit_test(test_report_of_the_peer_rejects_each_link_only_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
