@@ -3,9 +3,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/aio_abi.h>
+#include <linux/fs.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -98,6 +100,18 @@ bool disk_find_path(char path[DISK_PATH_MAX], dev_t device)
 	return true;
 }
 
+static bool disk_prepare_for_writes(struct disk *disk)
+{
+	int read_only = 0;
+
+	/* Most drivers let a read-only device be opened for writing, and fail only the writes. */
+	if (!ioctl(disk->fd, BLKROGET, &read_only) && read_only) {
+		errno = EROFS;
+		return false;
+	}
+	return !syscall(SYS_io_setup, DISK_WRITES, &disk->aio);
+}
+
 bool disk_open(struct disk *disk, dev_t device, bool writable)
 {
 	char path[DISK_PATH_MAX];
@@ -111,7 +125,7 @@ bool disk_open(struct disk *disk, dev_t device, bool writable)
 	if (disk->fd < 0)
 		return false;
 	size = lseek(disk->fd, 0, SEEK_END);
-	if (size > 0 && (!writable || !syscall(SYS_io_setup, DISK_WRITES, &disk->aio))) {
+	if (size > 0 && (!writable || disk_prepare_for_writes(disk))) {
 		disk->size = size;
 		return true;
 	}

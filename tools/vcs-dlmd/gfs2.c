@@ -116,6 +116,11 @@ bool gfs2_is_writable(const char *cluster, const char *ls_name)
 	return gfs2_read_status(cluster, ls_name, "Journal Live:") > 0;
 }
 
+bool gfs2_is_writing_log(const char *cluster, const char *ls_name)
+{
+	return gfs2_read_status(cluster, ls_name, "sd_log_in_flight:") > 0;
+}
+
 bool gfs2_is_freezing(const char *cluster, const char *ls_name)
 {
 	return gfs2_read_flag(cluster, ls_name, "freeze") == '1';

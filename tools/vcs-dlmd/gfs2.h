@@ -83,6 +83,8 @@ bool gfs2_block(const char *cluster, const char *ls_name);
 bool gfs2_journal_is_checked(const char *cluster, const char *ls_name);
 /* Return true if the mount is complete and read-write, so that GFS2 can replay a dirty journal. */
 bool gfs2_is_writable(const char *cluster, const char *ls_name);
+/* Return true while a write to any journal, the local one or a replayed one, is in flight. */
+bool gfs2_is_writing_log(const char *cluster, const char *ls_name);
 /* Return the filesystem's block device, or 0 if there is no GFS2 filesystem. */
 dev_t gfs2_get_device(const char *cluster, const char *ls_name);
 /* Special results of gfs2_get_jid(), which otherwise returns the local journal ID. */

@@ -83,9 +83,14 @@ struct orphans_msg {
 	};
 };
 
+static dev_t orphans_device(const struct orphans *orphans)
+{
+	return gfs2_get_device(orphans->cluster, orphans->ls_name);
+}
+
 bool orphans_read_journal_count(struct orphans *orphans)
 {
-	dev_t device = gfs2_get_device(orphans->cluster, orphans->ls_name);
+	dev_t device = orphans_device(orphans);
 	struct layout layout;
 	const char *error;
 	struct disk disk;
@@ -134,10 +139,8 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 
 static const char *orphans_open_disk(const struct orphans *orphans, struct disk *disk)
 {
-	dev_t device = gfs2_get_device(orphans->cluster, orphans->ls_name);
-
 	errno = 0;
-	if (disk_open(disk, device, true))
+	if (disk_open(disk, orphans_device(orphans), true))
 		return NULL;
 	/* The disk is read-only, or the kernel lacks CONFIG_BLK_DEV_WRITE_MOUNTED. */
 	if (errno == EROFS || errno == EACCES || errno == EBUSY)
@@ -148,15 +151,19 @@ static const char *orphans_open_disk(const struct orphans *orphans, struct disk 
 
 static const char *orphans_open_disk_and_replay(const struct orphans *orphans)
 {
+	const char *error, *open_error;
 	struct replay_stats stats;
-	const char *error;
 	struct disk disk;
 
-	error = orphans_open_disk(orphans, &disk);
-	if (error)
-		return error;
+	open_error = orphans_open_disk(orphans, &disk);
+	/* Without permission to write, the replay still succeeds if all journals are clean. */
+	if (open_error && (open_error != write_denied_error ||
+			   !disk_open(&disk, orphans_device(orphans), false)))
+		return open_error;
 	error = gfs2_replay_unused_journals(&disk, orphans->used, &stats);
 	disk_close(&disk);
+	if (error && open_error)
+		return open_error;
 	/* Log the result, except for the first mount of a clean filesystem. */
 	if (!error && (stats.journals || orphans->seen_failure || orphans->results_requested))
 		log_text(LOG_NOTICE, "%s: replayed %u journals of failed nodes (%u blocks)",

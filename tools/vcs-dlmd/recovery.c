@@ -186,12 +186,16 @@ static void ls_run_journal_replay(struct lockspace *ls)
  * Make sure that the journals that GFS2 has replayed are marked clean (safety.rst, S8).
  *
  * The stock GFS2 lets all nodes resume without waiting for the write that marks a journal clean.
- * If that write is lost or delayed, the next replay of the journal overwrites newer data. Such a
- * replay can begin only after another recovery, so check the journals at the start of that
- * recovery, before this node sends its journal ID or starts its DLM.
+ * If that write is lost or delayed, the next replay of the journal overwrites newer data. So check
+ * the journals once the applications have resumed, and at the latest before this node sends its
+ * journal ID or starts its DLM in the next recovery. The check is complete when
+ * @ls->replayed_jids is 0.
  */
 static void ls_mark_replayed_journals_clean(struct lockspace *ls)
 {
+	/* The local GFS2 may have sent that write, which must not land in a journal in use. */
+	if (gfs2_is_writing_log(ls->cluster, ls->name))
+		return;
 	if (gfs2_is_writable(ls->cluster, ls->name)) {
 		ls_set_in_replay(ls, true);
 		orphans_mark_replayed_journals_clean(&ls->orphans, ls->replayed_jids);
@@ -514,7 +518,8 @@ static void ls_update_journal_wait(struct lockspace *ls)
 			ls_set_state(ls, LS_THAW_PENDING);
 		}
 	}
-	blocked |= ls_waits_for_local_replay(ls) || ls_waits_for_peer_replay(ls);
+	blocked |= ls_waits_for_local_replay(ls) || ls_waits_for_peer_replay(ls) ||
+		   (ls->state == LS_PREPARING && ls->replayed_jids);
 	if (blocked != ls->wait_reported &&
 	    !vcs_listener_set_waiting_for(ls->listener, blocked ? "journals" : ""))
 		ls->wait_reported = blocked;
@@ -606,9 +611,12 @@ bool ls_advance_recovery(struct lockspace *ls)
 	ls_update_journal_wait(ls);
 	ls_update_replay_stall(ls);
 	ls_thaw_glocks_if_due(ls);
+	if (ls->state == LS_RUNNING && ls->replayed_jids)
+		ls_mark_replayed_journals_clean(ls);
 	all_sent = plock_sync_send_pending(&ls->plocks);
 	all_sent &= journal_send_pending(&ls->journal);
-	all_sent &= orphans_send_pending(&ls->orphans, ls->plocks.device);
+	if (!ls->replayed_jids)
+		all_sent &= orphans_send_pending(&ls->orphans, ls->plocks.device);
 	all_sent &= ls_send_local_jid(ls);
 	ls_try_complete_recovery(ls);
 	return all_sent;
