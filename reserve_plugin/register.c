@@ -221,7 +221,8 @@ static bool sdev_is_path_with_unverified_key(const struct reserve_path *path,
  */
 static void reboot_if_unverified_path_deleted(RESERVE_CLASS_INTERFACE_ARGS)
 {
-	static const char reason[] = "a path with an unverified reservation key was deleted from disk ";
+	static const char reason[] =
+		"a path with an unverified reservation key was deleted from disk ";
 	const struct reserve_disk *disk;
 	const struct reserve_path *path;
 	const struct reserve_ctx *ctx;

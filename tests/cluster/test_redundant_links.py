@@ -350,10 +350,10 @@ def test_dlm_fails_over_if_another_host_takes_a_nodes_address(lab):
     cluster = Cluster(lab, [1, 2, 3])
     cluster.form()
     filesystem = mount_and_write(cluster)
-    stranger, address = lab.hosts[4], lab.hosts[2].addresses[0]
-    stranger.run(f'exec ip address add {address}/24 dev eth0')
-    stranger.start(f"exec nc -ll -p {gfs2.DLM_PORT} -e sh -c 'cat >/dev/null'")
-    mac = stranger.read('/sys/class/net/eth0/address').strip()
+    impostor, address = lab.hosts[4], lab.hosts[2].addresses[0]
+    impostor.run(f'exec ip address add {address}/24 dev eth0')
+    impostor.start(f"exec nc -ll -p {gfs2.DLM_PORT} -e sh -c 'cat >/dev/null'")
+    mac = impostor.read('/sys/class/net/eth0/address').strip()
     since = lab.cursor()
     lab.run_on_all(f'exec ip neighbour replace {address} lladdr {mac} dev eth0', [1, 3])
     for nodeid in 1, 3:

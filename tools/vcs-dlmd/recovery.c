@@ -221,8 +221,9 @@ static bool ls_replay_before_first_mount(struct lockspace *ls)
 		ls->orphans.need = REPLAY_REQUIRED;
 		return true;
 	}
-	log_kmsg_error("%s: cannot mount: cannot replay the journals: %s; check this node's paths to the disk, or run fsck.gfs2 if a journal is corrupt",
-		       ls->name, ls->orphans.error);
+	log_kmsg_error("%s: cannot mount: cannot replay the journals: %s; %s", ls->name,
+		       ls->orphans.error,
+		       "check the paths to the disk, or run fsck.gfs2 if a journal is corrupt");
 	ls->rejection = -EIO;
 	return false;
 }

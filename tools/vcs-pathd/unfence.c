@@ -312,7 +312,7 @@ static bool preempt_stale_keys(struct attempt *attempt)
 		attempt->key_is_new = false;
 		if (!attempts--)
 			return set_unfence_error(attempt,
-						 "PREEMPT did not remove stale reservation key %#" PRIx64,
+						 "PREEMPT left stale reservation key %#" PRIx64,
 						 stale);
 		if (!check_command_result(attempt, attempt->transport->preempt(attempt->fd,
 									       attempt->disk->key,

@@ -354,7 +354,7 @@ static char *copy_disk_list(struct genl_info *info)
 		return disks;
 	kfree(disks);
 	return ERR_PTR(vcs_nl_error(info->extack, attr, -EINVAL,
-				    "DISKS: lists an invalid or duplicate disk, or no active disk"));
+				    "DISKS: has an invalid or duplicate disk, or no active disk"));
 }
 
 static int nodelist_mark_stored(struct genl_info *info, char **disks)

@@ -480,7 +480,7 @@ static void test_journals_are_replayed_for_a_possible_first_mounter(void **state
 		continues = ls_replay_orphan_journals(ls);
 		if (replayed_orphans != c->replays || continues == c->refuses ||
 		    ls->rejection != (c->refuses ? -EIO : 0) ||
-		    (ls->orphans.need == REPLAY_REQUIRED) != c->waits)
+		    ls->orphans.need != (c->waits ? REPLAY_REQUIRED : REPLAY_NOT_NEEDED))
 			fail_msg("%s: wrong decision", c->name);
 	}
 	replay_error = NULL;

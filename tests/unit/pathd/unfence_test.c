@@ -449,7 +449,7 @@ static void keys_of_earlier_incarnations_are_removed(void **state)
 	array.keys[OTHER] = STALE_KEY;
 	array.keeps_keys = true;
 	assert_int_equal(run_unfence(), UNFENCE_FAILED);
-	assert_non_null(strstr(host.problem, "did not remove stale reservation key"));
+	assert_non_null(strstr(host.problem, "PREEMPT left stale reservation key"));
 }
 
 /*

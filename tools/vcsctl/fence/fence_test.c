@@ -339,8 +339,8 @@ static int fence_delay_update(const struct fence_test *test)
 	printf("fencing %s took %.1f s\n", test->label, test->took_ms / 1000.0);
 	if (nodelist_get(test->ctl, test->cluster, &change.nodelist) ||
 	    change.nodelist.stored_version < 0) {
-		printf("add \"fence_delay = %u\" to %s on both nodes, so that they do not fence each other at the same time\n",
-		       ms, test->conf.path);
+		printf("add \"fence_delay = %u\" to %s on both nodes, ", ms, test->conf.path);
+		puts("so that they do not fence each other at the same time");
 	} else if (change.nodelist.two_node) {
 		ret = set_fence_delay_after_rejoin(&change, nodeid, ms);
 		if (!ret)
