@@ -356,8 +356,7 @@ def test_dlm_fails_over_if_another_host_takes_a_nodes_address(lab):
     mac = impostor.read('/sys/class/net/eth0/address').strip()
     since = lab.cursor()
     lab.run_on_all(f'exec ip neighbour replace {address} lladdr {mac} dev eth0', [1, 3])
-    for nodeid in 1, 3:
-        lab.wait_for('link 0 does not carry .* to node 2', nodeid, 'dlmd', since, 20)
+    lab.wait_for('link 0 does not carry .* to node 2', source='dlmd', since=since, timeout=20)
     filesystem.write_on_all()
     assert not lab.events.find('^off', source='power', since=since)
 
@@ -390,7 +389,7 @@ def test_dlm_fails_over_despite_a_problem_with_corosync_conf(lab, problem):
 
     # Break only the DLM's path, because corosync in its default link mode might evict the node.
     since = lab.cursor()
-    lab.hosts[2].run('exec ip rule add priority 30000 to 10.77.0.0/24 ipproto icmp blackhole')
+    lab.hosts[2].run('exec ip rule add priority 30000 to 10.77.0.0/24 ipproto 1 blackhole')
     lab.wait_for('has moved from link 0 to link 1', 2, 'dlmd', since, STALL_LIMIT)
     filesystem.write_on_all()
 
@@ -398,14 +397,12 @@ def test_dlm_fails_over_despite_a_problem_with_corosync_conf(lab, problem):
 @pytest.mark.slow
 @pytest.mark.lab(links=1)
 def test_dlmd_does_not_evict_a_node_before_the_failure_timeout(lab):
-    cluster = Cluster(lab, options='callback_timeout=5')
-    cluster.form()
-    filesystem = mount_and_write(cluster)
-    lab.hosts[1].run('exec vcsctl cluster set lab failure_timeout=20000')
+    filesystem = mount_and_write(configuration.start_cluster(lab))
+    lab.hosts[1].run('exec vcsctl cluster set failure_timeout=60000')
     since = lab.cursor()
     lab.network.partition([1, 2], [3])
     # Nothing must happen, so there is no event to wait for.
-    lab.sleep(15)
+    lab.sleep(45)
     assert not lab.events.find('^off', source='power', since=since)
     lab.network.heal()
     filesystem.write_on_all()
