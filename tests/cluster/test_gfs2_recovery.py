@@ -148,6 +148,8 @@ def test_mount_completes_when_no_other_member_can_replay(lab, bystander, step):
     if bystander:
         filesystem.start_mount(2, bystander).result(120)
     filesystem.create_file_only_in_journal(1)
+    # Slow down the lock requests, so that the mount cannot complete before node 1 is killed.
+    lab.hosts[1].run('exec tc qdisc add dev eth0 root netem delay 20ms')
     since = lab.cursor()
     mount = filesystem.start_mount(3)
     cluster[3].wait_kernel_message(step, since)

@@ -441,7 +441,8 @@ static void test_journals_are_replayed_for_a_possible_first_mounter(void **state
 	static const struct {
 		const char *name;
 		size_t nr_before, nr_after;
-		bool has_journal, peer_has_journal, fails, unknown_format, replays, refuses, waits;
+		bool has_journal, peer_has_journal, peer_is_new, fails, unknown_format;
+		bool replays, refuses, waits;
 	} cases[] = {
 		{ "only mount", 0, 1, .replays = true },
 		{ "peer has no journal", 0, 2, .replays = true },
@@ -449,6 +450,7 @@ static void test_journals_are_replayed_for_a_possible_first_mounter(void **state
 		{ "peer departs", 2, 1, .replays = true },
 		{ "peer departs after the mount", 2, 1, .has_journal = true },
 		{ "peer joins", 1, 2, .replays = false },
+		{ "peer departs and another joins", 2, 2, .peer_is_new = true, .replays = true },
 		{ "error", 0, 1, .fails = true, .replays = true, .refuses = true },
 		{ "error after the start", 2, 1, .fails = true, .replays = true, .waits = true },
 		{ "unknown format", 0, 1, .fails = true, .unknown_format = true, .replays = true },
@@ -465,6 +467,8 @@ static void test_journals_are_replayed_for_a_possible_first_mounter(void **state
 		ls->member_list = (struct member_list){
 			.members = { members[0], members[1] }, .nr_members = c->nr_before,
 		};
+		if (c->peer_is_new)
+			ls->member_list.members[1].joined_seq++;
 		waits_for_journal_id = !c->has_journal;
 		ls_on_group_start(NULL, &change, ls);
 		waits_for_journal_id = false;

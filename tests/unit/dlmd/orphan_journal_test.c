@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests when orphaned journals are replayed, and when the node must reboot instead. */
+#include <errno.h>
 #include <string.h>
 #include "lib/gfs2_disk.h"
 #include "vcs-dlmd/gfs2.h"
@@ -45,9 +46,13 @@ bool gfs2_is_writable(const char *cluster, const char *ls_name)
 	return is_ready;
 }
 
+static bool disk_is_read_only, opened_for_writing;
+
 bool disk_open(struct disk *disk, dev_t device, bool writes)
 {
-	return !disk_missing;
+	opened_for_writing = writes;
+	errno = disk_missing ? ENOENT : EROFS;
+	return !disk_missing && !(writes && disk_is_read_only);
 }
 
 void disk_close(struct disk *disk)
@@ -128,6 +133,26 @@ static void test_gfs2_can_replay_if_any_member_reports_ready(void **state)
 	is_ready = false;
 	deliver_jid_report(JID_NONE);
 	assert_true(orphans.ready);
+}
+
+static void test_read_only_disk_suffices_for_clean_journals(void **state)
+{
+	orphans.journals = MEMBERS;
+	disk_fails = true;
+	orphans_replay(&orphans);
+	assert_true(opened_for_writing);
+	assert_false(orphans_replay_is_unsupported(&orphans));
+
+	disk_is_read_only = true;
+	orphans_replay(&orphans);
+	assert_int_equal(orphans.result, REPLAY_FAILED);
+	assert_true(orphans_replay_is_unsupported(&orphans));
+
+	disk_fails = false;
+	orphans_replay(&orphans);
+	assert_int_equal(orphans.result, REPLAY_SUCCEEDED);
+	disk_is_read_only = false;
+	orphans.journals = 0;
 }
 
 /* Another user of the DLM may have given its lockspace the name of a peer's filesystem. */
@@ -387,6 +412,7 @@ int main(void)
 		cmocka_unit_test_setup(test_next_recovery_discards_replay_success, setup),
 		cmocka_unit_test_setup(test_resumed_report_needs_all_replay_results, setup),
 		cmocka_unit_test_setup(test_failed_replay_is_retried, setup),
+		cmocka_unit_test_setup(test_read_only_disk_suffices_for_clean_journals, setup),
 		cmocka_unit_test_setup(test_retry_logs_only_a_different_error, setup),
 		cmocka_unit_test_setup(test_unknown_local_journal_id_is_fatal, setup),
 		cmocka_unit_test(test_only_report_from_current_recovery_unblocks_gfs2),
