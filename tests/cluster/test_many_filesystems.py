@@ -218,3 +218,21 @@ def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
     mounts.unmount(*survivors)
     for number in mounts.numbers:
         gfs2.Gfs2(cluster, device=f'{mounts.device}{number}').fsck(survivors[0])
+
+
+@pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, **CMAN_ONLY, patched=('dlm',))
+def test_first_mount_does_not_wait_for_the_replay_delay(lab):
+    """Node 1 fails during node 3's mount, which becomes the first.
+
+    A recovery that began during such a wait could make the next mount hang.
+    """
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    since = lab.cursor()
+    mount = filesystem.start_mount(3)
+    cluster[3].wait_kernel_message('dlm: gfs: join complete', since)
+    lab.hosts[1].kill()
+    mount.result()
+    assert lab.events.find('first mount done', 3, 'kernel', since)
+    assert not lab.events.find('control_first_done wait', 3, 'kernel', since)

@@ -121,7 +121,8 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_recovery_stage gfs2_ge
 	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_and_unblock_if_withdrawn \
 	dlm_del_comm tcp_may_be_connected tcp_abort_connects \
 	dlm_ls_exists vcs_listener_dispatch gfs2_get_withdrawal gfs2_in_remote_withdraw dlm_ls_stop \
-	gfs2_ack_withdraw vcs_listener_fd dlm_walk_lockspaces gfs2_waits_for_journal_id
+	gfs2_ack_withdraw vcs_listener_fd dlm_walk_lockspaces gfs2_waits_for_journal_id \
+	gfs2_journal_is_checked
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 $(unit)/dlmd/orphan_journal_test: mocked += log_text
 $(unit)/dlmd/plock_sync_test: mocked += kill

@@ -129,6 +129,20 @@ static bool ls_prepare_journal_recovery(struct lockspace *ls)
 	return true;
 }
 
+/*
+ * A mount that may be the first one gets no delay. It would wait out the delay in
+ * control_first_done(). If the next recovery cut the delay short, that function would race with
+ * GFS2's control thread, and could leave an old generation in the control lock, which blocks all
+ * further mounts.
+ */
+static unsigned int ls_replay_delay_ms(const struct lockspace *ls)
+{
+	if (!gfs2_journal_is_checked(ls->cluster, ls->name))
+		return 0;
+	return replay_delay_ms(&ls->saved.change, dlm_ls_global_id(ls->name),
+			       gfs2_is_writable(ls->cluster, ls->name));
+}
+
 static void ls_start_dlm(struct lockspace *ls)
 {
 	const struct vcs_change *change = &ls->saved.change;
@@ -139,9 +153,7 @@ static void ls_start_dlm(struct lockspace *ls)
 	bool fits;
 
 	if (has_journals)
-		dlm_ls_set_done_delay(ls->name,
-				      replay_delay_ms(change, dlm_ls_global_id(ls->name),
-						      gfs2_is_writable(ls->cluster, ls->name)));
+		dlm_ls_set_done_delay(ls->name, ls_replay_delay_ms(ls));
 	ls->replay_pending |= has_journals && change->nr_failed;
 	ls->has_resumed &= !change->nr_failed;
 	memcpy(old, list->members, sizeof(old));

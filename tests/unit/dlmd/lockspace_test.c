@@ -158,6 +158,13 @@ bool __wrap_gfs2_exists(const char *name, const char *ls)
 	return has_gfs2;
 }
 
+static bool journal_is_checked;
+
+bool __wrap_gfs2_journal_is_checked(const char *name, const char *ls)
+{
+	return journal_is_checked;
+}
+
 bool __wrap_gfs2_is_writable(const char *name, const char *ls)
 {
 	return is_writable;
@@ -644,7 +651,7 @@ static void test_only_recovered_mount_reports_journals_as_replayed(void **state)
 
 /*
  * The local node is the only survivor of a failure, so it is first in the replay order. With a
- * read-only mount, the node must still delay its replay.
+ * read-only mount, the node must still delay its replay, but only once it has checked its journal.
  */
 static void test_read_only_mount_delays_its_replay(void **state)
 {
@@ -659,10 +666,14 @@ static void test_read_only_mount_delays_its_replay(void **state)
 	};
 	has_gfs2 = true;
 	ls_start_dlm(ls);
+	assert_int_equal(done_delay_ms, 0);
+	journal_is_checked = true;
+	ls_start_dlm(ls);
 	assert_int_equal(done_delay_ms, 2 * REPLAY_STEP_MS);
 	is_writable = true;
 	ls_start_dlm(ls);
 	assert_int_equal(done_delay_ms, 0);
+	journal_is_checked = false;
 	has_gfs2 = false;
 }
 
