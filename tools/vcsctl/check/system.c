@@ -113,7 +113,7 @@ static void check_running_daemons_are_current(struct check *check)
 		{ "vcs-watchdogd", "run \"vcsctl node drain\" and reboot" },
 		{ "vcs-corosyncd", "run \"systemctl restart vcs-corosyncd\"" },
 		{ "vcsctl",
-		  "if that PID belongs to vcs@.service, run \"vcsctl node drain\" and reboot; otherwise, restart that vcsctl command"
+		  "if that PID belongs to vcs@.service, run \"vcsctl node drain\" and reboot; otherwise, restart that process"
 		},
 	};
 	glob_t links = { 0 };
