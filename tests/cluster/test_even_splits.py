@@ -162,8 +162,10 @@ def test_interrupted_override_does_not_leave_nodes_declared_off(lab):
     lab.network.partition([1, 2], [3, 4])
     configuration.wait_output(lab.hosts[3], 'status', 'vcsctl quorum force -h')
     since = lab.cursor()
-    command = lab.hosts[3].spawn(f'exec vcsctl {FORCE}', 'force')
+    command = lab.hosts[3].spawn(f'trap "" HUP; exec vcsctl {FORCE}', 'force')
     lab.wait_for('checking the network', 3, 'force', since)
+    # As under nohup, an ignored signal must not end the command.
+    command.kill(signal.SIGHUP)
     assert lab.hosts[3].run(find_records)
     command.kill(signal.SIGINT)
     assert command.wait() != 0

@@ -34,6 +34,7 @@ struct disk {
 
 /* Sets @path to the /dev path of @device. On failure, leaves @path unchanged. */
 bool disk_find_path(char path[DISK_PATH_MAX], dev_t device);
+/* Returns false on failure. If the disk is read-only and @writes is set, errno is then EROFS. */
 bool disk_open(struct disk *disk, dev_t device, bool writes);
 void disk_close(struct disk *disk);
 
