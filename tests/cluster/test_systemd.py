@@ -4,10 +4,14 @@
 import pytest
 
 from lab import initramfs
-from stack import configuration, gfs2, realtime, systemd
+from stack import configuration, gfs2, link_faults, realtime, systemd
 from stack.cluster import Cluster
 from stack.configuration import CONF, KEY
 
+NEEDS_ALL_DAEMONS = gfs2.NEEDS | {'software': [
+    *gfs2.NEEDS['software'], systemd.add_systemd, initramfs.project_programs('vcs-guestd')]}
+# WatchdogSec of vcs-dlmd@.service, plus the time to reboot and fence the node.
+HUNG_DLMD_SECONDS = 60
 # Node 1 has quorum on its own.
 CLUSTER_CONF = '''\
 [cluster]
@@ -85,8 +89,34 @@ def move_daemons_to_systemd(node):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(hosts=2, mode='realtime', **gfs2.NEEDS | {'software': [
-    *gfs2.NEEDS['software'], systemd.add_systemd, initramfs.project_programs('vcs-guestd')]})
+@pytest.mark.lab(links=2, providers=['cman'], portable=False, **NEEDS_ALL_DAEMONS)
+def test_watchdog_ends_the_stall_if_dlmd_hangs_while_a_link_is_down(lab):
+    """A hung vcs-dlmd cannot move its DLM traffic to the other link, so all writers wait."""
+    link_faults.add_bridges(lab)
+    cluster = Cluster(lab)
+    victim = cluster[3]
+    filesystem = gfs2.Gfs2(cluster)
+    cluster.form()
+    gfs2.start_dlmd(cluster, 1, 2)
+    move_daemons_to_systemd(victim)
+    filesystem.mkfs()
+    filesystem.mount()
+    filesystem.start_shared_writers()
+
+    since, start_time = lab.cursor(), lab.now()
+    victim.host.expect_exit()
+    victim.host.run('kill -STOP $(pidof vcs-dlmd)')
+    with link_faults.whole_switch(lab, None, 0):
+        cluster.wait_fenced(3, since, timeout=HUNG_DLMD_SECONDS)
+        for nodeid in 1, 2:
+            filesystem.wait_writes(f'sharer{nodeid}')
+    assert lab.meets_time_limit(filesystem.longest_stall('sharer1', start_time), HUNG_DLMD_SECONDS)
+    filesystem.stop_writers(1, 2)
+    filesystem.verify_synced_writes(1)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=2, mode='realtime', **NEEDS_ALL_DAEMONS)
 def test_node_and_its_daemons_survive_real_time_load(lab):
     # The peer has quorum on its own, so it would evict a starved victim.
     cluster = Cluster(lab, votes={1: 2}, detection='default')
