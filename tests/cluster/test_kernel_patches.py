@@ -552,6 +552,23 @@ def test_write_during_a_thaw_causes_no_withdrawal(lab):
 
 
 @with_vcs_dlmd
+@pytest.mark.lab(patched=('gfs2',), hosts=2)
+def test_freeze_during_the_search_of_a_journal_causes_no_oops(lab):
+    if gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
+        pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
+    cluster = Cluster(lab)
+    node = cluster[1]
+    node.host.use_kernel_patch('gfs2', 'slow-journal-search')
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    since = lab.cursor()
+    node.host.run('echo 1 >/sys/fs/gfs2/lab:gfs/lock_module/recover')
+    node.wait_kernel_message('jid=1: Looking at journal', since)
+    node.host.run(f'fsfreeze --freeze {gfs2.MOUNT_POINT} && fsfreeze --unfreeze {gfs2.MOUNT_POINT}')
+    node.wait_kernel_message('jid=1: Done', since)
+    filesystem.write_on_all([1])
+
+
+@with_vcs_dlmd
 @with_kasan
 @pytest.mark.lab(any_manager=False)
 def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
