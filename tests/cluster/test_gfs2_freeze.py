@@ -135,6 +135,10 @@ def freeze_during_replay(filesystem):
     fail_node_3(filesystem)
     replayer = wait_for_replaying_node(lab, since)
     lab.hosts[replayer].start(FREEZE)
+    # In real time, the freeze can lose the race.
+    if lab.mode != 'virtual' and lab.wait_for('(Replaying journal)|fsfreeze has deadlocked',
+                                              replayer, since=since).match[1]:
+        pytest.skip('the replay began before the freeze')
     # wait_fault_reported() runs "vcsctl check" on the first node in the list. Put the other
     # survivor first, because the replayer may be fenced during the check.
     gfs2.wait_fault_reported(cluster.select([3 - replayer, replayer]), f'deadlock:{replayer}',
