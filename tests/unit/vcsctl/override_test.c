@@ -25,6 +25,7 @@ static char agent_runs[256];
 static json_t *groups, *members;
 static struct nodelist kernel_nodelist;
 static bool is_quorate;
+static int failure_timeout_ms;
 /* The ID of the node that replies to pings, and of the node that sends packets; 0 for none. */
 static uint32_t pinged_node, sending_node;
 static int sending_fd;
@@ -41,8 +42,9 @@ json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char 
 
 json_t *__wrap_vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
 {
-	return json_pack("{s:i, s:b, s:i, s:i}", "local_node", 1, "quorate", is_quorate,
-			 "expected_votes", 3, "quorum", 2);
+	return json_pack("{s:i, s:b, s:i, s:i, s:i}", "local_node", 1, "quorate", is_quorate,
+			 "expected_votes", 3, "quorum", 2,
+			 "failure_timeout_ms", failure_timeout_ms);
 }
 
 int __wrap_nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist)
@@ -150,6 +152,15 @@ static void power_off_is_verified_only_if_all_devices_report_off(void **state)
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 	verify_node_is_off("broken", "off", "");
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
+}
+
+/* An idle node writes disk heartbeats only after its failure timeout has expired. */
+static void journals_are_watched_for_longer_than_the_failure_timeout(void **state)
+{
+	failure_timeout_ms = 60000;
+	verify_node_is_off("off", "broken", "");
+	failure_timeout_ms = 0;
+	assert_int_equal(watched_seconds, 70);
 }
 
 /* A distrusted device cannot verify that a node is off (safety.rst, S10). */
@@ -399,6 +410,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(power_off_is_verified_only_if_all_devices_report_off),
 		TEST(distrusted_device_is_not_used),
+		TEST(journals_are_watched_for_longer_than_the_failure_timeout),
 		TEST(disk_access_is_required_only_for_gfs2_lockspaces),
 		TEST(override_warns_vcs_dlm_lacks_disk_heartbeats),
 		TEST(journal_watch_is_short_only_if_all_nodes_are_verified_off),

@@ -278,7 +278,7 @@ const struct vcsctl_cmd cmd_fence_confirm = {
 "command fails and powers nothing off.\n"
 "\n"
 "The checks take about 5 s, plus the time that the fence agents need. If no fence\n"
-"device reports \"off\", they take up to 35 s longer.\n"
+"device reports \"off\", they usually take 35 s longer.\n"
 "\n"
 "For a storage-fenced node, you confirm that it has been rebooted or powered off.\n"
 "The command then runs no checks, and does not power the node off.\n"

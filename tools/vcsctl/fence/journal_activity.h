@@ -46,6 +46,8 @@ const char *member_lockspace_name(const json_t *member);
 #define JOURNAL_WATCH_SHORT_S	2
 /* How long to watch for a writer that never syncs. GFS2 commits every 30 seconds by default. */
 #define JOURNAL_WATCH_LONG_S	35
+/* How long to keep watching for disk heartbeats after the failure timeout has passed. */
+#define JOURNAL_WATCH_HEARTBEAT_S	10
 
 struct journal_watch {
 	const char *cluster;

@@ -630,16 +630,22 @@ static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
  * Watch the journals for a whole GFS2 commit interval, even if they are all clean. A writer's
  * journal stays clean until its first commit, and overwriting a file with fdatasync() does not
  * force a commit.
+ *
+ * With a long failure timeout, watch for longer. An idle node starts to write disk heartbeats only
+ * after it has noticed that this node is missing.
  */
 static int watch_journals_for_one_commit_interval(const struct override *override)
 {
+	int timeout_s = vcs_json_int(override->snapshot.cluster, "failure_timeout_ms") / 1000;
+	int seconds = MAX(JOURNAL_WATCH_LONG_S, timeout_s + JOURNAL_WATCH_HEARTBEAT_S);
+
 	if (cluster_uses_vcs_dlm(&override->snapshot))
 		fprintf(stderr,
 			"warning: cannot check whether an idle node still has GFS2 mounted, because vcs_dlm writes no disk heartbeats; interrupt this command unless you know that the nodes are off\n");
 	fprintf(stderr,
 		"no fence device reports \"off\": watching the GFS2 journals for %d s to detect writes ...\n",
-		JOURNAL_WATCH_LONG_S);
-	return check_no_journal_activity(override, JOURNAL_WATCH_LONG_S, NULL);
+		seconds);
+	return check_no_journal_activity(override, seconds, NULL);
 }
 
 /*

@@ -8,8 +8,8 @@
 /*
  * Look for evidence that any node in @nodeids is still running. If there is none, try to power off
  * the nodes. The call takes about five seconds, plus the run time of the fence agents. The call
- * takes 35 seconds longer if the devices do not confirm the power-off and this host has a GFS2
- * filesystem of the cluster. @cluster is a cluster name or the path of its configuration file.
+ * takes at least 35 seconds longer if the devices do not confirm the power-off and this host has a
+ * GFS2 filesystem of the cluster. @cluster is a cluster name or the path of its configuration file.
  *
  * Returns VCSCTL_OK if there is no such evidence. Otherwise the reason has been printed, and the
  * override must not proceed.
