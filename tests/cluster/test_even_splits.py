@@ -119,6 +119,29 @@ def test_forced_quorum_lets_the_half_without_the_tie_breaker_continue(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, hosts=3, persistent=True)
+def test_idle_node_with_forced_quorum_cannot_be_confirmed_off(lab):
+    """The missing nodes return without a link to node 3, and fail to fence it."""
+    cluster = configuration.start_cluster(lab, dict.fromkeys(lab.nodeids, 'join_wait = 3'))
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    lab.run_on_all('exec sync')
+    for nodeid in 1, 2:
+        lab.hosts[nodeid].kill()
+    configuration.wait_output(lab.hosts[3], 'status', 'vcsctl quorum force -h')
+    lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
+    gfs2.start_dlmd(cluster, 3)
+    filesystem.mount(3)
+
+    lab.network.partition([1, 2], [3])
+    lab.power.set_mode('failing')
+    boot_and_start_unit(cluster, 1, 2)
+    configuration.wait_members(lab.hosts[1], [1, 2])
+    configuration.make_fence_device_unreachable(lab.hosts[1])
+    cluster[1].vcsctl_must_fail('fence confirm lab node3 --yes', 'writes heartbeats to its disk')
+
+
+@pytest.mark.slow
 @pytest.mark.lab(persistent=True)
 def test_forced_quorum_forms_a_cluster_after_a_power_failure(lab):
     cluster = configuration.start_cluster(lab)

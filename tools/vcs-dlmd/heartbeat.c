@@ -22,6 +22,7 @@
 #include "dlm.h"
 #include "gfs2.h"
 #include "heartbeat.h"
+#include "nodelist_check.h"
 #include "thread.h"
 
 #define UPDATE_MS	500		/* minimum interval between reads of the cluster's state */
@@ -45,6 +46,11 @@ struct heartbeat_disk {
 	char ls_name[DLM_NAME_MAX + 1];
 	bool is_mounted;
 	bool has_thread;
+};
+
+struct view_id {
+	char uuid[40];
+	unsigned long generation;
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -173,7 +179,26 @@ static unsigned long read_cluster_attr(const char *attribute)
 }
 
 /*
- * Return true if the cluster is inquorate or has fewer votes than expected.
+ * Return true if a node is missing, or if that cannot be determined. This also detects a node
+ * without a vote, such as one that was missing when quorum was forced. The nodelist changes only
+ * with the view, so one query per view is enough.
+ */
+static bool nodelist_has_absent_node(void)
+{
+	static struct view_id queried;
+	static int nr_absent;
+	struct view_id view = { .generation = read_cluster_attr("generation") };
+
+	file_read_line(view.uuid, sizeof(view.uuid), "/sys/cluster/%s/uuid", cluster);
+	if (view.generation != queried.generation || strcmp(view.uuid, queried.uuid) ||
+	    nr_absent < 0)
+		nr_absent = nodelist_count_absent_nodes(cluster);
+	queried = view;
+	return nr_absent;
+}
+
+/*
+ * Return true if the cluster is inquorate or a node is missing.
  *
  * Even a fenced node indicates a possible partition, because that node may have rebooted without
  * network access and be running again.
@@ -181,7 +206,8 @@ static unsigned long read_cluster_attr(const char *attribute)
 static bool cluster_may_be_partitioned(void)
 {
 	return !read_cluster_attr("quorate") ||
-	       read_cluster_attr("votes") < read_cluster_attr("expected_votes");
+	       read_cluster_attr("votes") < read_cluster_attr("expected_votes") ||
+	       nodelist_has_absent_node();
 }
 
 void heartbeat_update(const char *name)

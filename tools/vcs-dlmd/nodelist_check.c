@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <libvcs.h>
 #include <string.h>
+#include <sys/param.h>
 #include <syslog.h>
 #include "lib/bootstrap_record.h"
 #include "lib/log.h"
@@ -78,6 +79,16 @@ static int query_nodelist(const char *cluster, struct kernel_nodelist *nodelist)
 	      query_cluster(client, VCS_CMD_GET_CLUSTER, cluster, parse_cluster, nodelist);
 	vcs_client_close(client);
 	return err;
+}
+
+int nodelist_count_absent_nodes(const char *cluster)
+{
+	struct kernel_nodelist nodelist = { 0 };
+	int err = query_nodelist(cluster, &nodelist);
+
+	if (err)
+		return err == -EOPNOTSUPP ? 0 : err;
+	return nodelist.current.nr - MIN(nodelist.nr_members, nodelist.current.nr);
 }
 
 /*

@@ -8,5 +8,10 @@
  * transient error, or an error (already logged) that must fail the mount.
  */
 int nodelist_verify_and_save(const char *cluster, const char *ls_name);
+/*
+ * Return the number of nodes in the kernel's nodelist that are not members, or a negative error.
+ * The result is 0 if the provider has no nodelist in the kernel.
+ */
+int nodelist_count_absent_nodes(const char *cluster);
 
 #endif
