@@ -57,6 +57,17 @@ static void old_duplicate_packet_is_not_recent_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_replay_packet_is_recent(&r, &outer, BEAT + LATE, LATE));
 }
 
+/* No packet from before the first probe reply is accepted, anywhere in the window. */
+static void packets_before_the_first_reply_are_dropped_test(struct kunit *test)
+{
+	struct cman_replay r = { };
+	u64 seq;
+
+	verify_sender(&r, 0, INCARNATION, 1000, BEAT);
+	for (seq = 1000 - CMAN_REPLAY_BITS; seq <= 1000; seq++)
+		KUNIT_ASSERT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, seq));
+}
+
 static void replay_window_accepts_each_seq_once_test(struct kunit *test)
 {
 	struct cman_replay r = { };
@@ -349,6 +360,7 @@ static void invalid_fragments_are_dropped_test(struct kunit *test)
 
 static struct kunit_case cman_replay_cases[] = {
 	KUNIT_CASE(old_duplicate_packet_is_not_recent_test),
+	KUNIT_CASE(packets_before_the_first_reply_are_dropped_test),
 	KUNIT_CASE(replay_window_accepts_each_seq_once_test),
 	KUNIT_CASE(heartbeat_older_than_latest_is_dropped_test),
 	KUNIT_CASE(reordered_join_and_heartbeat_are_accepted_test),
