@@ -23,7 +23,9 @@ static void join_start(struct cman_sm *sm, u32 index)
 
 /*
  * Return the nodes that keep this node from joining because they may be running a second cluster.
- * These are the outdated nodes, which were missing when quorum was forced.
+ * These are the nodes that may still use the nodelist from before quorum was forced: the outdated
+ * nodes, and any other node that has failed to store the forced nodelist. Only a node's heartbeat
+ * proves that the node has stored the current nodelist.
  *
  * If a second cluster exists, it fences the nodes of our cluster one at a time. Keeping each fenced
  * node from rejoining after its reboot ensures that our cluster shrinks until only the second
@@ -33,18 +35,17 @@ static void join_start(struct cman_sm *sm, u32 index)
 cman_set cman_nodes_blocking_join(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
-	cman_set missing = cman_nodes_with_outdated_nodelist(nodes) & cman_monitored_nodes(sm) &
-			   ~sm->bootstrap.powered_off;
+	cman_set missing = cman_monitored_nodes(sm) & ~sm->bootstrap.powered_off;
 	u32 i;
 
 	cman_for_each(i, missing) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
-		if (cman_rx_is_recent(sm, other->last_rx_ms) &&
+		if (cman_rx_is_recent(sm, other->last_rx_ms) && other->stored > nodes->version &&
 		    other->nodelist_digest == sm->options.nodelist_digest)
 			missing &= ~cman_bit(i);
 	}
-	if (!missing || sm->join.survivor ||
+	if (!(missing & cman_nodes_with_outdated_nodelist(nodes)) || sm->join.survivor ||
 	    !cman_had_majority_before_forced_quorum(nodes, missing))
 		return 0;
 	return missing;

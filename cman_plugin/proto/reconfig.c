@@ -397,6 +397,9 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 	 */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
+	/* cman_was_running_when_forced() relies on the first sender having stored the nodelist. */
+	if (cman_nodes_with_outdated_nodelist(own) && sm->reconfig.stored <= own->version)
+		return;
 	if (reply_ratelimit_try_acquire(sm, index))
 		reconfig_send_nodelist(sm, index, CMAN_MSG_NODELIST, own);
 }
@@ -444,6 +447,23 @@ static bool forced_nodelist_has_older_base(const struct cman_sm *sm,
 }
 
 /*
+ * Return true if this incarnation was already running when quorum was forced with nodelist @forced.
+ * No second cluster can then have fenced this node, or have this node as a member (safety.rst, T5).
+ *
+ * The proof is a HELLO with an earlier nodelist from every other remaining node. A single such
+ * HELLO is not enough, because its sender may have rebooted before it stored @forced. But at least
+ * one remaining node stores @forced before any node receives it, and never shows an earlier
+ * nodelist again.
+ */
+bool cman_was_running_when_forced(const struct cman_sm *sm, const struct cman_nodelist *forced)
+{
+	cman_set peers = cman_nodes_eligible_to_join(forced) &
+			 ~cman_nodes_with_outdated_nodelist(forced) & ~cman_self_bit(sm);
+
+	return peers && !(peers & ~sm->join.met);
+}
+
+/*
  * Handle a received nodelist. A member treats a joint nodelist as a change request even if the
  * sender is not a member. The sender may have stored that nodelist just before a power failure, and
  * the cluster may then have formed without the sender. A stored version is never rolled back, so
@@ -481,6 +501,13 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	}
+	/*
+	 * A member of a second cluster keeps its nodelist. Otherwise, joining nodes would stop
+	 * waiting for that member, although it still votes in the second cluster (safety.rst, T5).
+	 */
+	if (sm->role == CMAN_ROLE_MEMBER && next->forced &&
+	    cman_nodes_with_outdated_nodelist(next) && !cman_was_running_when_forced(sm, next))
+		return CMAN_DROP_STATE;
 	if (sm->role != CMAN_ROLE_MEMBER || (is_valid_next_nodelist(sm, next) && next->forced))
 		*adopt = next;
 	else if (is_valid_next_nodelist(sm, next) && joint_nodelist_derives_from(next, own))

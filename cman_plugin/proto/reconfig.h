@@ -14,6 +14,7 @@ const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
 							 bool force);
 /* If the HELLO from node @index shows an older nodelist, send our nodelist to that node. */
 void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg);
+bool cman_was_running_when_forced(const struct cman_sm *sm, const struct cman_nodelist *forced);
 /* Handle a NODELIST or RECONFIG message, even from a node that is not in the local nodelist. */
 enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg,
 					   const struct cman_nodelist **adopt);

@@ -103,9 +103,9 @@ static void sm_request_nodelist_store(struct cman_sm *sm)
 }
 
 /*
- * Adopt a nodelist that did not arrive in a view. Store it on disk immediately if it is forced or
- * removes this node (safety.rst, T3). Any other nodelist is stored with this node's first view, so
- * that only decided nodelists reach the disk.
+ * Adopt a nodelist that did not arrive in a view. Store it on disk immediately if it is forced,
+ * has outdated nodes (safety.rst, T5) or removes this node (T3). Any other nodelist is stored with
+ * this node's first view, so that only decided nodelists reach the disk.
  *
  * Return the nodes that the nodelist newly excludes from membership. If the nodelist is forced,
  * those nodes are assumed to be powered off.
@@ -126,16 +126,9 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	ended &= sm->members & ~cman_self_bit(sm);
 	cman_recover_exclude_acceptors(sm, ended);
 	cman_consensus_exclude_acceptors(sm, ended);
-	/*
-	 * Determine whether this incarnation was running when quorum was forced. Having the forced
-	 * nodelist is no proof, because a rebooted node adopts it too. The proof is a HELLO that
-	 * still showed the earlier nodelist, received from a peer that was present when quorum was
-	 * forced.
-	 */
 	if (nodes->forced)
-		sm->join.survivor = !nodes->node[sm->self].outdated &&
-				    (sm->join.met & ~cman_nodes_with_outdated_nodelist(nodes));
-	if (nodes->forced || cman_self_is_removed(sm))
+		sm->join.survivor = cman_was_running_when_forced(sm, nodes);
+	if (nodes->forced || cman_nodes_with_outdated_nodelist(nodes) || cman_self_is_removed(sm))
 		sm_request_nodelist_store(sm);
 	if (cman_self_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)
 		cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
@@ -218,9 +211,9 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 	cman_detect_recv_hello(sm, from, msg);
 	cman_bootstrap_clear_powered_off(sm, from->index);
 	cman_paxos_observe_ballot(&sm->paxos, msg->ballot);
+	if (msg->version <= sm->config.nodes.version)
+		sm->join.met |= cman_bit(from->index);
 	if (sm->role != CMAN_ROLE_MEMBER) {
-		if (msg->version <= sm->config.nodes.version)
-			sm->join.met |= cman_bit(from->index);
 		if (msg->role == CMAN_ROLE_MEMBER && !cman_self_is_removed(sm) &&
 		    !cman_has_removal_notice(sm))
 			cman_join_start_or_continue(sm, from->index);

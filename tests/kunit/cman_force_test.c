@@ -568,80 +568,6 @@ static void forced_nodelist_missing_a_change_is_refused_test(struct kunit *test)
 }
 
 /*
- * In a five-node cluster, nodes 2 to 4 fail. If @reboot is set, node 5 reboots before node 1 forces
- * quorum. Node 1 gets two votes, so that it is quorate without node 5.
- */
-static struct sm_world *force_quorum_with_two_survivors(struct kunit *test, bool reboot)
-{
-	struct sm_world *w = create_reconfig_world(test, 5);
-	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
-	u32 i;
-
-	nodes->node[0].votes = 2;
-	for (i = 1; i < 4; i++) {
-		w->nodes[i].off = true;
-		nodes->node[i].votes = 0;
-	}
-	if (reboot)
-		reboot_node(w, 4);
-	run_ticks(w, 2 * WAIT_TICKS);
-	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, true), 0);
-	run_ticks(w, 3 * WAIT_TICKS);
-	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
-	return w;
-}
-
-/*
- * After a reboot, node 5 waits for the missing nodes: they may have formed their own cluster and
- * fenced node 5 (safety.rst, T5).
- */
-static void rebooted_node_waits_for_missing_majority_test(struct kunit *test)
-{
-	struct sm_world *w = force_quorum_with_two_survivors(test, false);
-	const struct cman_wait_status *wait;
-
-	/* Change the nodelist again. It must keep the votes from before quorum was forced. */
-	commit_node_state(w, BIT(4), CMAN_NODE_ACTIVE);
-	reboot_node(w, 4);
-	run_ticks(w, 3 * WAIT_TICKS);
-	wait = &w->nodes[4].sm->bootstrap.reported;
-	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
-	KUNIT_EXPECT_EQ(test, wait->reason, CMAN_FORM_OUTDATED);
-	KUNIT_EXPECT_EQ(test, wait->missing, BIT(1) | BIT(2) | BIT(3));
-
-	/* Node 2 returns. The two nodes that are still missing have no majority. */
-	reboot_node(w, 1);
-	run_ticks(w, 3 * WAIT_TICKS);
-	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, BIT(0) | BIT(1) | BIT(4));
-}
-
-/* Node 5 restarts with the old nodelist. It adopts the forced nodelist again and waits to join. */
-static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
-{
-	struct sm_world *w = force_quorum_with_two_survivors(test, false);
-
-	w->config.nodes = w->nodes[1].sm->config.nodes;
-	sm_start_node(w, 4, 0);
-	run_ticks(w, 3 * WAIT_TICKS);
-	KUNIT_EXPECT_EQ(test, nodelist_version(w, 4), nodelist_version(w, 0));
-	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
-}
-
-/*
- * If quorum was forced during a nodelist change, it is unknown which votes the outdated nodes use.
- * Even a single outdated node is therefore assumed to have a majority.
- */
-static void quorum_forced_during_change_assumes_old_majority_test(struct kunit *test)
-{
-	struct sm_world *w = force_quorum_with_two_survivors(test, false);
-	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
-
-	KUNIT_EXPECT_FALSE(test, cman_had_majority_before_forced_quorum(nodes, BIT(1)));
-	nodes->base_version++;
-	KUNIT_EXPECT_TRUE(test, cman_had_majority_before_forced_quorum(nodes, BIT(1)));
-}
-
-/*
  * Nodes 2 and 3 form their own cluster, change its nodelist, and then lose quorum. Node 2 must keep
  * that change when node 1 returns with its forced nodelist (safety.rst, T5).
  */
@@ -665,22 +591,20 @@ static void inquorate_member_refuses_stale_forced_nodelist_test(struct kunit *te
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 2);
 }
 
-static void confirm_off_lets_rebooted_node_join_test(struct kunit *test)
+/* Both sides have forced quorum. The forced nodelist with the higher version has the older base. */
+static void forced_nodelist_with_newer_base_is_kept_test(struct kunit *test)
 {
-	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = 2 };
-	struct sm_world *w = force_quorum_with_two_survivors(test, false);
+	struct sm_world *w = create_forced_quorum_world(test);
+	struct cman_nodelist *own = &w->nodes[1].sm->config.nodes;
 
-	reboot_node(w, 4);
+	*own = w->nodes[0].sm->config.nodes;
+	own->base_version = 2;
+	own->version += 2;
+	commit_node_state(w, BIT(0), CMAN_NODE_ACTIVE);
+	commit_node_state(w, BIT(0), CMAN_NODE_ACTIVE);
+	reboot_node(w, 1);
 	run_ticks(w, WAIT_TICKS);
-	sm_send_event(w, 4, &off);
-	run_ticks(w, 3 * WAIT_TICKS);
-	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
-}
-
-/* Node 5 rebooted before the administrator forced quorum, so it joins without waiting. */
-static void node_rebooted_before_forced_quorum_joins_test(struct kunit *test)
-{
-	force_quorum_with_two_survivors(test, true);
+	KUNIT_EXPECT_EQ(test, own->base_version, 2);
 }
 
 static struct kunit_case cman_force_cases[] = {
@@ -707,12 +631,8 @@ static struct kunit_case cman_force_cases[] = {
 	KUNIT_CASE(outdated_node_rejoins_after_a_deletion_test),
 	KUNIT_CASE(outdated_node_with_joint_nodelist_rejoins_test),
 	KUNIT_CASE(forced_nodelist_missing_a_change_is_refused_test),
-	KUNIT_CASE(rebooted_node_waits_for_missing_majority_test),
-	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
-	KUNIT_CASE(quorum_forced_during_change_assumes_old_majority_test),
 	KUNIT_CASE(inquorate_member_refuses_stale_forced_nodelist_test),
-	KUNIT_CASE(confirm_off_lets_rebooted_node_join_test),
-	KUNIT_CASE(node_rebooted_before_forced_quorum_joins_test),
+	KUNIT_CASE(forced_nodelist_with_newer_base_is_kept_test),
 	{}
 };
 

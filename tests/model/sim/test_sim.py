@@ -54,6 +54,24 @@ def test_regression_seeds(sim):
             sim.run_seeds(seed, 1, *OPTIONS[workload])
 
 
+@pytest.fixture
+def forced_quorum(model):
+    return model('tests/model/sim', 'sim/forced_quorum')
+
+
+@pytest.mark.quick
+def test_forced_quorum_with_fixed_seeds(forced_quorum):
+    forced_quorum.run_seeds(1, 700, coverage=True)
+    # A seed in which two rebooted nodes vouch for each other, which is rare.
+    forced_quorum.run_seeds(3718, 1)
+
+
+@pytest.mark.parametrize('variant', [pytest.param(5000, marks=pytest.mark.slow),
+                                     pytest.param(200000, marks=pytest.mark.release)])
+def test_forced_quorum_with_fresh_seeds(forced_quorum, variant, fresh_seed):
+    forced_quorum.run_seeds(fresh_seed, variant)
+
+
 @pytest.mark.quick
 def test_run_fails_without_required_coverage(sim):
     with pytest.raises(pytest.fail.Exception, match='REQUIRED, but never happened'):
