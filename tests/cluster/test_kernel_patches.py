@@ -572,6 +572,8 @@ def test_freeze_during_the_search_of_a_journal_causes_no_oops(lab):
 @with_kasan
 @pytest.mark.lab(any_manager=False)
 def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
+    if not lab.kernel.release.startswith(('6.1.', '6.12.')):
+        pytest.skip('a withdrawal no longer waits for the recovery of its journal')
     cluster = gfs2.Gfs2(Cluster(lab)).start(1, 2).cluster
     since = lab.cursor()
     # Keep vcs-dlmd from interrupting the withdrawal.
