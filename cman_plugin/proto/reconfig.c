@@ -447,13 +447,14 @@ static bool forced_nodelist_has_older_base(const struct cman_sm *sm,
 }
 
 /*
- * Return true if this incarnation was already running when quorum was forced with nodelist @forced.
- * No second cluster can then have fenced this node, or have this node as a member (safety.rst, T5).
+ * Return true if this incarnation was already running when quorum was forced with nodelist @forced,
+ * and has not joined a cluster since. No second cluster can then have fenced this node, or have
+ * this node as a member (safety.rst, T5).
  *
  * The proof is a HELLO with an earlier nodelist from every other remaining node. A single such
  * HELLO is not enough, because its sender may have rebooted before it stored @forced. But at least
- * one remaining node stores @forced before any node receives it, and never shows an earlier
- * nodelist again.
+ * one remaining node stores @forced before it is sent in a NODELIST message, and never shows an
+ * earlier nodelist again.
  */
 bool cman_was_running_when_forced(const struct cman_sm *sm, const struct cman_nodelist *forced)
 {
@@ -506,8 +507,10 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 	 * waiting for that member, although it still votes in the second cluster (safety.rst, T5).
 	 */
 	if (sm->role == CMAN_ROLE_MEMBER && next->forced &&
-	    cman_nodes_with_outdated_nodelist(next) && !cman_was_running_when_forced(sm, next))
+	    cman_nodes_with_outdated_nodelist(next) && !cman_was_running_when_forced(sm, next)) {
+		cman_log(sm, CMAN_LOG_FORCE_SECOND_CLUSTER, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
+	}
 	if (sm->role != CMAN_ROLE_MEMBER || (is_valid_next_nodelist(sm, next) && next->forced))
 		*adopt = next;
 	else if (is_valid_next_nodelist(sm, next) && joint_nodelist_derives_from(next, own))

@@ -198,6 +198,8 @@ static enum cman_drop sm_try_become_member(struct cman_sm *sm, const struct cman
 	if (drop)
 		return drop;
 	sm->role = CMAN_ROLE_MEMBER;
+	/* This may be a second cluster, which has formed since quorum was forced elsewhere. */
+	sm->join.met = 0;
 	sm->quorate.last_ms = sm->now;
 	cman_paxos_learn(&sm->paxos, msg->slot, msg->generation, msg->value,
 			 (u32)msg->value_len);

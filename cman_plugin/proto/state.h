@@ -224,7 +224,8 @@ struct cman_joining {
 	 * cluster.
 	 */
 	bool no_reply;
-	cman_set met;		/* peers of which any HELLO showed a nodelist no newer than ours */
+	/* Peers whose HELLO showed a nodelist no newer than ours. Reset on becoming a member. */
+	cman_set met;
 	bool survivor;		/* this incarnation was running when quorum was forced */
 	u64 bound;		/* nonce of the last challenge that this node responded to, or 0 */
 	u32 nr_responses;	/* number of challenges that this node responded to or abandoned */

@@ -352,6 +352,8 @@ static const char * const log_lines[] = {
 		"ignoring forced nodelist version $a because this cluster is quorate; power off the node where it was forced",
 	[CMAN_LOG_FORCE_INCOMPLETE] =
 		"ignoring forced nodelist version $a because it lacks a change that the local nodelist has; see \"Disaster recovery\" in the manual",
+	[CMAN_LOG_FORCE_SECOND_CLUSTER] =
+		"ignoring forced nodelist version $a because this node may be in a second cluster; reboot this node so that it can rejoin",
 	[CMAN_LOG_OUTDATED] =
 		"leaving the cluster: quorum is lost, and the restarted nodes needed to regain it have a newer or conflicting nodelist",
 	[CMAN_LOG_LINK_UP] = "link $a from $n is up again",

@@ -267,6 +267,7 @@ enum cman_log_code {
 	CMAN_LOG_JOIN_NODELIST,		/* nodeid: the joiner, a: its nodelist version */
 	CMAN_LOG_FORCE_IGNORED,		/* a: version of the forced nodelist */
 	CMAN_LOG_FORCE_INCOMPLETE,	/* a: version of the forced nodelist */
+	CMAN_LOG_FORCE_SECOND_CLUSTER,	/* a: version of the forced nodelist */
 	CMAN_LOG_OUTDATED,
 	CMAN_LOG_LINK_UP,		/* nodeid: the peer, a: link number */
 	CMAN_LOG_LINK_UNSTABLE,		/* nodeid: the peer, a: link number */

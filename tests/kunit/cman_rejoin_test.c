@@ -209,6 +209,25 @@ static void blocked_node_ignores_a_challenge_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->nodes[4].sm->join.bound, 0);
 }
 
+/* Node 5 was running when quorum was forced, but then formed a cluster with the missing nodes. */
+static void remaining_node_in_a_second_cluster_keeps_its_nodelist_test(struct kunit *test)
+{
+	struct sm_world *w = fail_three_of_five_nodes(test, true);
+	u32 n;
+
+	KUNIT_ASSERT_EQ(test, force_quorum_on_node_1(w), 0);
+	partition_nodes(w, BIT(0));
+	for (n = 1; n < 3; n++)
+		reboot_node(w, n);
+	run_ticks(w, 3 * WAIT_TICKS);
+	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[4]).members, BIT(1) | BIT(2) | BIT(4));
+
+	partition_nodes(w, BIT(0) | BIT(4));
+	run_ticks(w, WAIT_TICKS / 2);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 4), 0);
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[4], CMAN_LOG_FORCE_SECOND_CLUSTER));
+}
+
 static struct kunit_case cman_rejoin_cases[] = {
 	KUNIT_CASE(rebooted_node_waits_for_missing_majority_test),
 	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
@@ -221,6 +240,7 @@ static struct kunit_case cman_rejoin_cases[] = {
 	KUNIT_CASE(forced_nodelist_is_sent_only_after_it_is_stored_test),
 	KUNIT_CASE(outdated_node_does_not_vouch_for_a_rebooted_node_test),
 	KUNIT_CASE(blocked_node_ignores_a_challenge_test),
+	KUNIT_CASE(remaining_node_in_a_second_cluster_keeps_its_nodelist_test),
 	{}
 };
 
