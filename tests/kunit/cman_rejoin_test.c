@@ -166,7 +166,7 @@ static void returned_node_blocks_a_join_until_it_stores_the_nodelist_test(struct
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, BIT(0) | BIT(1) | BIT(4));
 }
 
-/* A node that has not stored the forced nodelist could later vouch for a fenced node. */
+/* Without a stored copy, all remaining nodes could show the old nodelist again after reboots. */
 static void forced_nodelist_is_sent_only_after_it_is_stored_test(struct kunit *test)
 {
 	struct sm_world *w = fail_three_of_five_nodes(test, true);
@@ -179,7 +179,7 @@ static void forced_nodelist_is_sent_only_after_it_is_stored_test(struct kunit *t
 }
 
 /* A heartbeat from an outdated node does not show that node 5 was running at the forced quorum. */
-static void outdated_node_does_not_vouch_for_a_rebooted_node_test(struct kunit *test)
+static void heartbeat_of_an_outdated_node_does_not_unblock_a_join_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 
@@ -238,7 +238,7 @@ static struct kunit_case cman_rejoin_cases[] = {
 	KUNIT_CASE(live_node_with_the_old_nodelist_blocks_a_join_test),
 	KUNIT_CASE(returned_node_blocks_a_join_until_it_stores_the_nodelist_test),
 	KUNIT_CASE(forced_nodelist_is_sent_only_after_it_is_stored_test),
-	KUNIT_CASE(outdated_node_does_not_vouch_for_a_rebooted_node_test),
+	KUNIT_CASE(heartbeat_of_an_outdated_node_does_not_unblock_a_join_test),
 	KUNIT_CASE(blocked_node_ignores_a_challenge_test),
 	KUNIT_CASE(remaining_node_in_a_second_cluster_keeps_its_nodelist_test),
 	{}

@@ -62,6 +62,7 @@ static struct cman_config config = {
 	.formation_wait_ms = 2 * DEAD_THRESHOLD * HEARTBEAT_MS,
 	.join_wait_ms = DEAD_THRESHOLD * HEARTBEAT_MS,
 };
+
 static struct host hosts[NODES_MAX];
 static cman_set all_hosts;
 static struct cluster clusters[CLUSTERS_MAX];
@@ -266,7 +267,7 @@ static void check_and_start_writing(u32 i)
 		return;
 	cman_for_each(other, all_hosts & ~cluster->unfenced)
 		if (hosts[other].writes_for && hosts[other].writes_for != cluster)
-			model_fail("T5: the cluster of node %u will not fence node %u, which writes",
+			model_fail("T5: the cluster of node %u will not fence writer %u",
 				   i + 1, other + 1);
 	if (cluster->unfenced || hosts[i].writes_for)
 		return;
@@ -368,7 +369,7 @@ static void partition(cman_set side)
 {
 	u32 i;
 
-	model_log("partition %#llx", (unsigned long long)side);
+	model_log("hosts %#llx are cut off from the others", (unsigned long long)side);
 	cman_for_each(i, all_hosts)
 		hosts[i].unreachable = side & cman_bit(i) ? ~side : side;
 }

@@ -62,7 +62,7 @@ def forced_quorum(model):
 @pytest.mark.quick
 def test_forced_quorum_with_fixed_seeds(forced_quorum):
     forced_quorum.run_seeds(1, 700, coverage=True)
-    # A seed in which two rebooted nodes vouch for each other, which is rare.
+    # A seed in which two nodes reboot with the old nodelist and hear each other, which is rare.
     forced_quorum.run_seeds(3718, 1)
 
 
