@@ -150,8 +150,11 @@ def test_second_node_failure_aborts_a_recovery_that_waits_for_memory(lab, place,
     set_dlm_fault_parameters(lab, 1, 2, **{place: number}, round=-1)
     since = lab.cursor()
     lab.hosts[4].kill()
-    lab.wait_until(lambda: lab.events.find('gfs: recovery is waiting for memory', since=since),
-                   120, 'the report of the cause')
+    lab.wait_for('gfs: recovery is waiting for memory', since=since, timeout=120)
+    if place == 'message':
+        # A request from node 3 can fail before the other nodes have reached this step.
+        for nodeid in 1, 2:
+            cluster[nodeid].wait_kernel_message(f'gfs: {function}', since)
 
     lab.hosts[3].kill()
     for nodeid in 1, 2:
