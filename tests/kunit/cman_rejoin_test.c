@@ -124,23 +124,24 @@ static void half_with_the_tie_breaker_had_a_majority_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_had_majority_before_forced_quorum(nodes, BIT(1) | BIT(2)));
 }
 
-/* Node 2 sends heartbeats, but still has the old nodelist, so it counts as missing. */
-static void live_node_with_the_old_nodelist_blocks_a_join_test(struct kunit *test)
-{
-	struct sm_world *w = force_quorum_with_two_survivors(test, false);
-
-	w->drop_type = CMAN_MSG_NODELIST;
-	reboot_node(w, 1);
-	reboot_node(w, 4);
-	run_ticks(w, 3 * WAIT_TICKS);
-	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
-}
-
 static void report_stored_version(struct sm_world *w, u32 n, u64 version)
 {
 	struct cman_event stored = { .type = CMAN_EV_STORED, .stored.version = version };
 
 	sm_send_event(w, n, &stored);
+}
+
+/* Node 2 uses another nodelist, so it counts as missing whichever version it has stored. */
+static void live_node_with_another_nodelist_blocks_a_join_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum_with_two_survivors(test, false);
+
+	w->drop_type = CMAN_MSG_NODELIST;
+	reboot_node(w, 1);
+	report_stored_version(w, 1, nodelist_version(w, 0));
+	reboot_node(w, 4);
+	run_ticks(w, 3 * WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
 }
 
 /* Until node 2 has stored the nodelist, a reboot would let it vote in a second cluster again. */
@@ -228,6 +229,18 @@ static void remaining_node_in_a_second_cluster_keeps_its_nodelist_test(struct ku
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[4], CMAN_LOG_FORCE_SECOND_CLUSTER));
 }
 
+/* The only remaining node has no peer whose heartbeat could show that it has not rebooted. */
+static void only_remaining_node_is_not_exempt_from_waiting_test(struct kunit *test)
+{
+	struct sm_world *w = create_reconfig_world(test, 3);
+	struct cman_nodelist *forced = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+
+	forced->node[1].outdated = true;
+	KUNIT_EXPECT_TRUE(test, cman_was_running_when_forced(w->nodes[0].sm, forced));
+	forced->node[2].outdated = true;
+	KUNIT_EXPECT_FALSE(test, cman_was_running_when_forced(w->nodes[0].sm, forced));
+}
+
 static struct kunit_case cman_rejoin_cases[] = {
 	KUNIT_CASE(rebooted_node_waits_for_missing_majority_test),
 	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
@@ -235,12 +248,13 @@ static struct kunit_case cman_rejoin_cases[] = {
 	KUNIT_CASE(confirm_off_lets_rebooted_node_join_test),
 	KUNIT_CASE(node_rebooted_before_forced_quorum_joins_test),
 	KUNIT_CASE(half_with_the_tie_breaker_had_a_majority_test),
-	KUNIT_CASE(live_node_with_the_old_nodelist_blocks_a_join_test),
+	KUNIT_CASE(live_node_with_another_nodelist_blocks_a_join_test),
 	KUNIT_CASE(returned_node_blocks_a_join_until_it_stores_the_nodelist_test),
 	KUNIT_CASE(forced_nodelist_is_sent_only_after_it_is_stored_test),
 	KUNIT_CASE(heartbeat_of_an_outdated_node_does_not_unblock_a_join_test),
 	KUNIT_CASE(blocked_node_ignores_a_challenge_test),
 	KUNIT_CASE(remaining_node_in_a_second_cluster_keeps_its_nodelist_test),
+	KUNIT_CASE(only_remaining_node_is_not_exempt_from_waiting_test),
 	{}
 };
 
