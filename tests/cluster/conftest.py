@@ -19,7 +19,7 @@ from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS, external_provider
 
 PATCHED_DLM = {'patched': ('dlm',)}
-# In some scenarios the stock GFS2 has a use after free, which KASAN would report.
+# The debug kernels need both, because KASAN would report use-after-free bugs in the stock GFS2.
 PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
 # No module needs patching: the DLM that is built for vcs_dlm already includes all patches.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
@@ -37,11 +37,14 @@ VARIANTS = {
     'sid': {'mode': 'qemu', 'kernel': 'sid'},
     'patched-dlm': PATCHED_DLM,
     'mixed-dlm': {**PATCHED_DLM, 'patched_on': range(1, 256, 2)},
+    'patched-gfs2': PATCHED_DLM_AND_GFS2,
+    'mixed-gfs2': {'patched': ('gfs2',), 'patched_on': range(1, 256, 2)},
     'debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'kernel': 'uml-debug'},
     'smp-debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'mode': 'qemu', 'cpus': 2,
                               'kernel': 'x86-debug'},
     UML_SMP: {**PATCHED_DLM_AND_GFS2, 'mode': 'realtime', 'cpus': 2, 'kernel': 'uml-smp-debug'},
     'trixie-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
+    'trixie-patched-gfs2': {**PATCHED_DLM_AND_GFS2, 'mode': 'qemu', 'kernel': 'trixie'},
     'kernel-dlm': KERNEL_DLM,
     'debug-kernel-dlm': {**KERNEL_DLM, 'kernel': 'uml-debug'},
     'smp-debug-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
@@ -51,10 +54,10 @@ VARIANTS = {
 }
 # The variants of the release tier, keyed by the "portable" argument of the test's lab marker.
 RELEASE_VARIANTS = {
-    True: ('qemu', 'smp-debug', 'sid', 'patched-dlm', 'mixed-dlm', 'smp-debug-patched-dlm',
-           'kernel-dlm', 'smp-debug-kernel-dlm'),
-    False: ('debug', 'patched-dlm', 'mixed-dlm', 'debug-patched-dlm', UML_SMP, 'kernel-dlm',
-            'debug-kernel-dlm'),
+    True: ('qemu', 'smp-debug', 'sid', 'patched-dlm', 'mixed-dlm', 'mixed-gfs2',
+           'smp-debug-patched-dlm', 'kernel-dlm', 'smp-debug-kernel-dlm'),
+    False: ('debug', 'patched-dlm', 'mixed-dlm', 'mixed-gfs2', 'debug-patched-dlm', UML_SMP,
+            'kernel-dlm', 'debug-kernel-dlm'),
 }
 
 BLOCKED_GLOCKS = "grep -s -B3 ' H: .* f:[^ ]*W' /sys/kernel/debug/gfs2/*/glocks"

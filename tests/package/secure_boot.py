@@ -38,8 +38,8 @@ while read -r command; do
 done
 '''
 
-# Include the module indexes and the stock dlm.ko, so that modprobe chooses a module as it would on
-# a real node. xz is included because modinfo needs liblzma to read a compressed module.
+# Include the module indexes and the stock modules, so that modprobe chooses a module as it would
+# on a real node. xz is included because modinfo needs liblzma to read a compressed module.
 CREATE_BOOT_DISK = '''
     mkdir -p /tmp/boot/initramfs /tmp/boot/disk/EFI/BOOT /tmp/boot/disk/EFI/debian
     cd /tmp/boot
@@ -59,8 +59,8 @@ CREATE_BOOT_DISK = '''
     cp -RL --parents -t . $programs $libraries \\
         $(modprobe -S {release} --show-depends -a efivarfs gfs2 vcs | sed -n 's/^insmod //p') \\
         /lib/modules/{release}/modules.*.bin /lib/modules/{release}/modules.softdep \\
-        /lib/modules/{release}/kernel/fs/dlm /usr/lib/vcs/dlm-dkms-build /etc/vcs \\
-        /var/lib/dkms/mok.pub
+        /lib/modules/{release}/kernel/fs/dlm /lib/modules/{release}/kernel/fs/gfs2 \\
+        /usr/lib/vcs/*-dkms-build /etc/vcs /var/lib/dkms/mok.pub
     find . | busybox cpio -o -H newc >../disk/initrd
 '''
 

@@ -85,7 +85,7 @@ $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodel
 	agent_run declared_off_add declared_off_is_recorded declared_off_remove_record
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_and_fence override_verify_single_node_join next_kernel_without_modules
-$(unit)/vcsctl/patched_dlm_test: mocked += geteuid glob uname
+$(unit)/vcsctl/patched_modules_test: mocked += geteuid glob uname
 $(unit)/vcsctl/quorum_test: mocked += nodelist_change_begin resolve_node_or_exit \
 	nodelist_change_apply nodelist_change_end \
 	get_node_label node_name override_verify_and_fence vcsctl_is_quorate vcsctl_dump \

@@ -35,10 +35,10 @@ def test_every_path_of_the_debian_packages_is_installed(shell, tmp_path):
     patterns = {re.sub(r'\$\{env:(\w+)\}', r'\1', line.split()[0])
                 for file in support.TOP.glob('debian/*.install')
                 for line in file.read_text().splitlines() if line and not line.startswith('#')}
-    # Like dh_install, search the source tree too. debian/rules generates each dkms.conf.
+    # Like dh_install, search the source tree too. debian/rules generates dkms.conf.
     missing = {pattern for pattern in patterns
                if not any([*(tmp_path / 'root').glob(pattern), *support.TOP.glob(pattern)])}
-    assert patterns and missing <= {'packaging/dkms/dkms.conf', 'packaging/dlm-dkms/dkms.conf'}
+    assert patterns and missing <= {'packaging/dkms/dkms.conf'}
 
 
 @pytest.mark.usefixtures('root')

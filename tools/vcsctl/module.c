@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Version and load diagnostics for vcs.ko and the patched dlm.ko. A failed autoload reports no
- * reason, so modprobe is run again here to obtain the error.
+ * Version and load diagnostics for vcs.ko and the patched dlm.ko and gfs2.ko. A failed autoload
+ * reports no reason, so modprobe is run again here to obtain the error.
  */
 #include <errno.h>
 #include <glob.h>
@@ -20,9 +20,9 @@
 #define DKMS_BUILD	"/usr/lib/vcs/dkms-build"
 /* dkms-build writes an error file here for each kernel for which the build failed. */
 #define BUILD_ERROR_DIR	STATE_DIR "/not-built/"
-/* The build script and the error directory of the patched DLM. */
-#define DLM_DKMS_BUILD		"/usr/lib/vcs/dlm-dkms-build"
-#define DLM_BUILD_ERROR_DIR	STATE_DIR "/dlm/not-built/"
+/* The build script and the error directory of a patched module, whose name replaces %s. */
+#define PATCHED_DKMS_BUILD	"/usr/lib/vcs/%s-dkms-build"
+#define PATCHED_BUILD_ERROR_DIR	STATE_DIR "/%s/not-built/"
 
 #define SECURE_BOOT \
 	"Secure Boot rejects the module because its signing key is not enrolled. Run \"mokutil --import /var/lib/dkms/mok.pub\" and reboot; secure-boot.rst in /usr/share/doc/vcs-dkms describes the enrollment prompts"
@@ -145,36 +145,43 @@ const char *module_retry_load_and_diagnose(void)
 	       "module vcs was not loaded, so vcsctl has loaded it; run this command again";
 }
 
-bool dlm_package_is_installed(void)
+bool patched_package_is_installed(const char *name)
 {
-	return !access(DLM_DKMS_BUILD, X_OK);
+	char script[100];
+
+	snprintf(script, sizeof(script), PATCHED_DKMS_BUILD, name);
+	return !access(script, X_OK);
 }
 
-const char *dlm_loaded_version(void)
+const char *patched_loaded_version(const char *name)
 {
 	static char version[64];
+	char directory[100];
 
-	if (access("/sys/module/dlm", F_OK))
+	snprintf(directory, sizeof(directory), "/sys/module/%s", name);
+	if (access(directory, F_OK))
 		return NULL;
-	file_read_line(version, sizeof(version), "/sys/module/dlm/version");
+	file_read_line(version, sizeof(version), "%s/version", directory);
 	return version;
 }
 
-const char *dlm_installed_version(const char *release)
+const char *patched_installed_version(const char *name, const char *release)
 {
 	char command[NAME_MAX + 100];
 	static char version[64];
 
-	snprintf(command, sizeof(command), "/sbin/modinfo -k '%s' -F version dlm 2>/dev/null",
-		 release);
+	snprintf(command, sizeof(command), "/sbin/modinfo -k '%s' -F version %s 2>/dev/null",
+		 release, name);
 	run_shell_command(command, version, sizeof(version));
 	return version;
 }
 
-const char *dlm_build_error_text(const char *release)
+const char *patched_build_error_text(const char *name, const char *release)
 {
 	static char error[400];
 
-	file_read_line(error, sizeof(error), DLM_BUILD_ERROR_DIR "%s", release);
-	return *error ? error : "build it with " DLM_DKMS_BUILD;
+	file_read_line(error, sizeof(error), PATCHED_BUILD_ERROR_DIR "%s", name, release);
+	if (!*error)
+		snprintf(error, sizeof(error), "build it with " PATCHED_DKMS_BUILD, name);
+	return error;
 }

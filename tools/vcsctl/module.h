@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Version and load diagnostics for vcs.ko and dlm.ko. Returned strings are in static buffers. */
+/* Version and load diagnostics for kernel modules. Returned strings are in static buffers. */
 #ifndef VCSCTL_MODULE_H
 #define VCSCTL_MODULE_H
 
@@ -24,16 +24,19 @@ const char *module_retry_load_and_diagnose(void);
 /* Returns an error message and remedy for a vcs.ko that is not installed for kernel @release. */
 const char *module_not_installed_text(const char *release);
 
-/* Whether the package that builds the patched DLM is installed. */
-bool dlm_package_is_installed(void);
 /*
- * Return the version of the loaded dlm.ko, or of the one that modprobe would load on kernel
- * @release. Only the patched module has a version; for the stock module, the result is "".
- * dlm_loaded_version() returns NULL if the DLM is not loaded.
+ * The following functions describe a module of the kernel that the package vcs-NAME-dkms replaces
+ * with a patched one. @name is "dlm" or "gfs2".
  */
-const char *dlm_loaded_version(void);
-const char *dlm_installed_version(const char *release);
-/* Returns the patched DLM's build error for kernel @release, or else advice on how to build it. */
-const char *dlm_build_error_text(const char *release);
+bool patched_package_is_installed(const char *name);
+/*
+ * Return the version of the loaded module, or of the one that modprobe would load on kernel
+ * @release. Only the patched module has a version; for the stock module, the result is "".
+ * patched_loaded_version() returns NULL if the module is not loaded.
+ */
+const char *patched_loaded_version(const char *name);
+const char *patched_installed_version(const char *name, const char *release);
+/* Returns the module's build error for kernel @release, or else advice on how to build it. */
+const char *patched_build_error_text(const char *name, const char *release);
 
 #endif

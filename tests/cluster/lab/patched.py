@@ -14,7 +14,7 @@ from .kernel import read_stripped_modules
 
 PATCHES = support.TOP / 'patches/linux'
 TEST_PATCHES = support.TOP / 'tests/cluster/patches/linux'
-DLM_BUILD = support.SCRIPTS / 'dlm-build'
+MODULE_BUILD = support.SCRIPTS / 'patched-module-build'
 DLM_TRACE_HEADER = 'include/trace/events/dlm.h'
 # The path of vcs_dlm on a host. It is outside /lib/modules, so load it with insmod.
 VCS_DLM = '/usr/lib/vcs_dlm.ko'
@@ -29,7 +29,7 @@ MODULES = {
 
 
 def series_directory(release):
-    """Return the directory with the patches for a kernel release, as dlm-build chooses it."""
+    """Return the directory with the patches for a kernel release, as MODULE_BUILD does."""
     major, minor, *_ = release.split('.')
     return PATCHES / ('mainline' if int(major) >= 7 else f'{major}.{minor}')
 
@@ -65,7 +65,7 @@ def build(kernel, name, with_fixes=True, test_patch=None):
     patches = [*(patches if with_fixes else []),
                *([find_test_patch(kernel, test_patch)] if test_patch else [])]
     key = hashlib.sha256(f'{kernel.tree} {source}'.encode())
-    for path in DLM_BUILD, *patches:
+    for path in MODULE_BUILD, *patches:
         key.update(path.read_bytes())
     cache = support.cache_dir() / f'patched-{kernel.flavour}'
     module = cache / f'{name}-{key.hexdigest()[:12]}.ko'
@@ -74,10 +74,10 @@ def build(kernel, name, with_fixes=True, test_patch=None):
             # Use the same path for every build, so that ccache can reuse the objects.
             work = cache / name
             shutil.rmtree(work, ignore_errors=True)
-            if name == 'dlm' and with_fixes and not test_patch:
-                # Use the same script as the package vcs-dlm-dkms.
-                support.run(DLM_BUILD, kernel.tree, source, work)
-                built = work / 'dlm.ko'
+            if name in ('dlm', 'gfs2') and with_fixes and not test_patch:
+                # Use the same script as the packages vcs-dlm-dkms and vcs-gfs2-dkms.
+                support.run(MODULE_BUILD, name, kernel.tree, source, work)
+                built = work / f'{name}.ko'
             else:
                 built = _compile(kernel, name, source, patches, work)
             support.run('strip', '-g', built)

@@ -23,7 +23,7 @@ static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 	check_dlm(&check);
 	check_guests(&check);
 	check_host(&check);
-	check_patched_dlm(&check);
+	check_patched_modules(&check);
 	check_config_files(&check);
 	check_config_consistency(&check);
 	if (ctl->json)

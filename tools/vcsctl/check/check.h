@@ -47,7 +47,7 @@ void check_links(struct check *check);
 void check_dlm(struct check *check);
 void check_guests(struct check *check);
 void check_host(struct check *check);
-void check_patched_dlm(struct check *check);
+void check_patched_modules(struct check *check);
 void check_config_files(struct check *check);
 void check_config_consistency(struct check *check);
 

@@ -135,7 +135,7 @@ static const struct {
 		"lsmod | grep -E '^(Module|vcs|dlm|gfs2)'\n"
 		"dkms status vcs\n"
 		"dkms status vcs-dlm\n"
-		"grep -s . /var/lib/vcs/not-built/* /var/lib/vcs/dlm/not-built/*" },
+		"grep -s . /var/lib/vcs/not-built/* /var/lib/vcs/*/not-built/*" },
 	{ "files", "ls -l " CONF_DIR },
 	{ "configuration (*** replaces lines that may contain secrets)", NULL },
 	{ "check",

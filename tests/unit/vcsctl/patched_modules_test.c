@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests what "vcsctl check" reports about the patched DLM. */
+/* Tests what "vcsctl check" reports about the patched DLM and GFS2. */
 #include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,23 +18,27 @@ static const char *const releases[] = { OLDER, RUNNING, NEWER };
 
 #define NR_RELEASES	(sizeof(releases) / sizeof(*releases))
 
+/* The module whose package is installed, and the subject that its findings must have. */
+static const char *packaged_module = "dlm", *expected_subject = "DLM";
 static bool package_installed;
 static const char *loaded_version, *release_without_module, *load_error;
 static uid_t user;
 static char findings[2000];
 
-bool dlm_package_is_installed(void)
+bool patched_package_is_installed(const char *name)
 {
-	return package_installed;
+	return package_installed && !strcmp(name, packaged_module);
 }
 
-const char *dlm_loaded_version(void)
+const char *patched_loaded_version(const char *name)
 {
+	assert_string_equal(name, packaged_module);
 	return loaded_version;
 }
 
-const char *dlm_installed_version(const char *release)
+const char *patched_installed_version(const char *name, const char *release)
 {
+	assert_string_equal(name, packaged_module);
 	return strcmp(release, release_without_module) ? "vcs2" : "";
 }
 
@@ -43,14 +47,15 @@ bool module_differs_from_installed_file(const char *name)
 	return false;
 }
 
-const char *dlm_build_error_text(const char *release)
+const char *patched_build_error_text(const char *name, const char *release)
 {
+	assert_string_equal(name, packaged_module);
 	return "REMEDY";
 }
 
 const char *module_try_load(const char *name)
 {
-	assert_string_equal(name, "dlm");
+	assert_string_equal(name, packaged_module);
 	if (!load_error)
 		loaded_version = "vcs2";
 	return load_error;
@@ -72,8 +77,8 @@ int __wrap_glob(const char *pattern, int flags, void *on_error, glob_t *result)
 	*result = (glob_t){ .gl_pathc = NR_RELEASES };
 	result->gl_pathv = calloc(NR_RELEASES + 1, sizeof(char *));
 	for (size_t i = 0; i < NR_RELEASES; i++)
-		assert_true(asprintf(&result->gl_pathv[i], "/lib/modules/%s/kernel/fs/dlm",
-				     releases[i]) > 0);
+		assert_true(asprintf(&result->gl_pathv[i], "/lib/modules/%s/kernel/fs/%s",
+				     releases[i], packaged_module) > 0);
 	return 0;
 }
 
@@ -83,6 +88,7 @@ void check_report(struct check *check, enum check_status status, const char *sub
 	static const char *const names[] = { "OK ", "WARN ", "FAIL " };
 	va_list ap;
 
+	assert_string_equal(subject, expected_subject);
 	strcat(findings, names[status]);
 	va_start(ap, fmt);
 	vsprintf(findings + strlen(findings), fmt, ap);
@@ -90,13 +96,13 @@ void check_report(struct check *check, enum check_status status, const char *sub
 	strcat(findings, "\n");
 }
 
-static void run_dlm_check(bool package, const char *loaded, const char *without_module)
+static void run_check(bool package, const char *loaded, const char *without_module)
 {
 	package_installed = package;
 	loaded_version = loaded;
 	release_without_module = without_module;
 	*findings = '\0';
-	check_patched_dlm(NULL);
+	check_patched_modules(NULL);
 }
 
 static void assert_finding(const char *text)
@@ -105,34 +111,34 @@ static void assert_finding(const char *text)
 		fail_msg("\"%s\" is not in:\n%s", text, findings);
 }
 
-static void nothing_is_reported_without_the_dlm_dkms_package(void **state)
+static void nothing_is_reported_without_the_package(void **state)
 {
-	run_dlm_check(false, "", RUNNING);
+	run_check(false, "", RUNNING);
 	assert_string_equal(findings, "");
 }
 
 static void loaded_module_is_compared_with_the_installed_one(void **state)
 {
-	run_dlm_check(true, "vcs2", "");
+	run_check(true, "vcs2", "");
 	assert_string_equal(findings, "OK patched module vcs2 is loaded\n");
-	run_dlm_check(true, NULL, "");
+	run_check(true, NULL, "");
 	assert_string_equal(findings, "OK patched module vcs2 is loaded\n");
-	run_dlm_check(true, "", "");
+	run_check(true, "", "");
 	assert_finding("WARN patched module vcs2 is installed, but the stock module is still");
-	run_dlm_check(true, "vcs0", "");
+	run_check(true, "vcs0", "");
 	assert_finding("WARN patched module vcs2 is installed, but vcs0 is still loaded");
 }
 
 static void check_fails_if_the_kernel_rejects_the_module(void **state)
 {
 	load_error = "CAUSE";
-	run_dlm_check(true, NULL, "");
+	run_check(true, NULL, "");
 	assert_finding("FAIL patched module vcs2 does not load");
 	assert_finding(": CAUSE\n");
 
-	/* Only root can try to load the DLM module. */
+	/* Only root can try to load the module. */
 	user = 1000;
-	run_dlm_check(true, NULL, "");
+	run_check(true, NULL, "");
 	assert_string_equal(findings, "OK patched module vcs2 is installed\n");
 	user = 0;
 	load_error = NULL;
@@ -142,32 +148,40 @@ static void check_fails_if_the_kernel_rejects_the_module(void **state)
 
 static void missing_module_is_reported_with_its_remedy(void **state)
 {
-	run_dlm_check(true, "", RUNNING);
+	run_check(true, "", RUNNING);
 	assert_string_equal(findings,
 			    "WARN" MISSING RUNNING ", so the stock module is used: REMEDY\n");
-	run_dlm_check(true, "", NEWER);
+	run_check(true, "", NEWER);
 	assert_finding("WARN" MISSING NEWER);
 }
 
-static void check_fails_if_next_boot_would_load_the_stock_dlm(void **state)
+static void check_fails_if_next_boot_would_load_the_stock_module(void **state)
 {
-	run_dlm_check(true, "vcs2", RUNNING);
+	run_check(true, "vcs2", RUNNING);
 	assert_finding("FAIL" MISSING RUNNING);
-	run_dlm_check(true, "vcs2", NEWER);
+	run_check(true, "vcs2", NEWER);
 	assert_finding("FAIL" MISSING NEWER);
-	run_dlm_check(true, "vcs2", OLDER);
+	run_check(true, "vcs2", OLDER);
 	assert_finding("WARN" MISSING OLDER);
+}
+
+static int install_only_the_gfs2_package(void **state)
+{
+	packaged_module = "gfs2";
+	expected_subject = "GFS2";
+	return 0;
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(nothing_is_reported_without_the_dlm_dkms_package),
+		cmocka_unit_test(nothing_is_reported_without_the_package),
 		cmocka_unit_test(loaded_module_is_compared_with_the_installed_one),
 		cmocka_unit_test(check_fails_if_the_kernel_rejects_the_module),
 		cmocka_unit_test(missing_module_is_reported_with_its_remedy),
-		cmocka_unit_test(check_fails_if_next_boot_would_load_the_stock_dlm),
+		cmocka_unit_test(check_fails_if_next_boot_would_load_the_stock_module),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests_name("dlm", tests, NULL, NULL) +
+	       cmocka_run_group_tests_name("gfs2", tests, install_only_the_gfs2_package, NULL);
 }
