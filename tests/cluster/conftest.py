@@ -37,7 +37,6 @@ VARIANTS = {
     'sid': {'mode': 'qemu', 'kernel': 'sid'},
     'patched-dlm': PATCHED_DLM,
     'mixed-dlm': {**PATCHED_DLM, 'patched_on': range(1, 256, 2)},
-    'patched-gfs2': PATCHED_DLM_AND_GFS2,
     'mixed-gfs2': {'patched': ('gfs2',), 'patched_on': range(1, 256, 2)},
     'debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'kernel': 'uml-debug'},
     'smp-debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'mode': 'qemu', 'cpus': 2,
@@ -55,7 +54,7 @@ VARIANTS = {
 # The variants of the release tier, keyed by the "portable" argument of the test's lab marker.
 RELEASE_VARIANTS = {
     True: ('qemu', 'smp-debug', 'sid', 'patched-dlm', 'mixed-dlm', 'mixed-gfs2',
-           'smp-debug-patched-dlm', 'kernel-dlm', 'smp-debug-kernel-dlm'),
+           'trixie-patched-gfs2', 'smp-debug-patched-dlm', 'kernel-dlm', 'smp-debug-kernel-dlm'),
     False: ('debug', 'patched-dlm', 'mixed-dlm', 'mixed-gfs2', 'debug-patched-dlm', UML_SMP,
             'kernel-dlm', 'debug-kernel-dlm'),
 }

@@ -337,6 +337,9 @@ def test_rolling_switch_to_the_patched_dlm_does_not_interrupt_writes(lab):
 @with_dlm_controld
 @pytest.mark.lab(patched=('gfs2',), portable=False)
 def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
+    # vcs-gfs2-dkms leaves this patch out.
+    for host in lab.hosts.values():
+        host.use_kernel_patch('gfs2')
     filesystem = mount_gfs2_with_dlm_controld(lab)
     filesystem.create_file_only_in_journal(3)
 
@@ -554,8 +557,6 @@ def test_write_during_a_thaw_causes_no_withdrawal(lab):
 @with_vcs_dlmd
 @pytest.mark.lab(patched=('gfs2',), hosts=2)
 def test_freeze_during_the_search_of_a_journal_causes_no_oops(lab):
-    if gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
-        pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
     cluster = Cluster(lab)
     node = cluster[1]
     node.host.use_kernel_patch('gfs2', 'slow-journal-search')

@@ -189,15 +189,18 @@ class Host:
         """Replace the project's modules with ones built with a patch, until the next boot."""
         self.install_modules(self.kernel.project_modules(patch))
 
-    def use_kernel_patch(self, name, patch):
+    def use_kernel_patch(self, name, patch=None):
         """Replace a kernel module with one built with a patch from tests/cluster/patches/linux.
 
+        If the host has the patched module, the build also includes all of the module's patches in
+        patches/linux, even those that its package leaves out.
         Call only before the module is loaded.
         """
         if self.lab.needs.kernel_dlm:
             module = patched.kernel_dlm_modules(self.kernel, patch)[f'{name}.ko']
         else:
-            module = patched.build(self.kernel, name, name in self.patched, patch)
+            module = patched.build(self.kernel, name, name in self.patched, patch,
+                                   as_packaged=False)
         self.put(patched.installed_path(self.kernel, name), module)
 
     # Kernel messages

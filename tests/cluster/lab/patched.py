@@ -55,8 +55,12 @@ def installed_path(kernel, name):
 
 
 @functools.cache
-def build(kernel, name, with_fixes=True, test_patch=None):
-    """Build a patched kernel module and return its contents. test_patch is in TEST_PATCHES."""
+def build(kernel, name, with_fixes=True, test_patch=None, as_packaged=True):
+    """Build a patched kernel module and return its contents.
+
+    With as_packaged, the DLM and GFS2 are built as vcs-dlm-dkms and vcs-gfs2-dkms build them.
+    Otherwise, with_fixes selects all of the module's patches, and test_patch is in TEST_PATCHES.
+    """
     installed_path(kernel, name)
     source = kernel.source()
     patches = sorted(series_directory(kernel.release).glob(f'????-{MODULES[name][1]}-*.patch'))
@@ -64,7 +68,7 @@ def build(kernel, name, with_fixes=True, test_patch=None):
         raise LabError(f'{PATCHES} has no patch for {name} in Linux {kernel.release}')
     patches = [*(patches if with_fixes else []),
                *([find_test_patch(kernel, test_patch)] if test_patch else [])]
-    key = hashlib.sha256(f'{kernel.tree} {source}'.encode())
+    key = hashlib.sha256(f'{kernel.tree} {source} {as_packaged}'.encode())
     for path in MODULE_BUILD, *patches:
         key.update(path.read_bytes())
     cache = support.cache_dir() / f'patched-{kernel.flavour}'
@@ -74,8 +78,7 @@ def build(kernel, name, with_fixes=True, test_patch=None):
             # Use the same path for every build, so that ccache can reuse the objects.
             work = cache / name
             shutil.rmtree(work, ignore_errors=True)
-            if name in ('dlm', 'gfs2') and with_fixes and not test_patch:
-                # Use the same script as the packages vcs-dlm-dkms and vcs-gfs2-dkms.
+            if name in ('dlm', 'gfs2') and as_packaged:
                 support.run(MODULE_BUILD, name, kernel.tree, source, work)
                 built = work / f'{name}.ko'
             else:
