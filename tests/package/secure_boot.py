@@ -117,6 +117,7 @@ class Console:
 @contextlib.contextmanager
 def boot(machine, release, directory):
     """Yield the Console of a node on which no machine owner key is enrolled yet."""
+    process.build_programs()
     accelerator, clock = qemu.accelerator_arguments()
     arguments = ' '.join([*qemu.KERNEL_ARGUMENTS, *clock, 'loglevel=1', 'panic=0'])
     machine.write('tmp/init', INIT)
