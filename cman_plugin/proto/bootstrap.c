@@ -541,9 +541,17 @@ void cman_bootstrap_reset(struct cman_sm *sm, cman_set off)
 	sm->bootstrap.all_ms = 0;
 }
 
-void cman_bootstrap_clear_powered_off(struct cman_sm *sm, u32 index)
+void cman_bootstrap_cancel_confirmations(struct cman_sm *sm, const struct cman_from *from)
 {
-	sm->bootstrap.powered_off &= ~cman_bit(index);
+	sm->bootstrap.powered_off &= ~cman_bit(from->index);
+	/*
+	 * After a forced quorum, a peer that has just booted may have been fenced by a second
+	 * cluster, which the confirmed nodes have formed in the meantime. That cluster would not
+	 * fence the peer again (safety.rst, T5).
+	 */
+	if (cman_nodes_with_outdated_nodelist(&sm->config.nodes) &&
+	    sm->detect.peers[from->index].other.incarnation != from->incarnation)
+		sm->bootstrap.powered_off &= ~sm->eligible;
 }
 
 void cman_bootstrap_extend_timeouts(struct cman_sm *sm, u32 late_ms)

@@ -21,7 +21,10 @@ void cman_bootstrap_abort(struct cman_sm *sm);
 int cman_bootstrap_confirm_powered_off(struct cman_sm *sm, u32 nodeid);
 /* Restart the bootstrap after a nodelist change, with the nodes in @off confirmed powered off. */
 void cman_bootstrap_reset(struct cman_sm *sm, cman_set off);
-/* Node @index has sent a heartbeat, so cancel any confirmation that it is powered off. */
-void cman_bootstrap_clear_powered_off(struct cman_sm *sm, u32 index);
+/*
+ * Cancel the power-off confirmations that a heartbeat from @from makes unreliable. Call before the
+ * heartbeat is recorded.
+ */
+void cman_bootstrap_cancel_confirmations(struct cman_sm *sm, const struct cman_from *from);
 
 #endif /* _CMAN_PROTO_BOOTSTRAP_H */

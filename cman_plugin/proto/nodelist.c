@@ -472,9 +472,14 @@ bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie
 /*
  * When in doubt, assume that @set had a majority. So apply the tie-breaker rule, which the nodes in
  * @set might have enabled even if this node has not. Also return true if the earlier nodelist was
- * joint (has an odd version), because those nodes might be using either its old or its new votes.
+ * joint (has an odd version), because those nodes might be using either its old or its new votes,
+ * or if the earlier votes are unknown.
  */
 bool cman_had_majority_before_forced_quorum(const struct cman_nodelist *nodes, cman_set set)
 {
-	return (nodes->base_version & 1) || has_vote_majority(nodes, set, true, BASE_VOTES);
+	bool votes_are_known = has_vote_majority(nodes, cman_indexes_below(nodes->nr), false,
+						 BASE_VOTES);
+
+	return (nodes->base_version & 1) || !votes_are_known ||
+	       has_vote_majority(nodes, set, true, BASE_VOTES);
 }

@@ -51,7 +51,10 @@ struct cman_node {
 	u32 votes;
 	/* The node's votes before the current change. This is 0 unless the nodelist is joint. */
 	u32 old_votes;
-	/* The node's votes before quorum was forced. Valid only while some node is @outdated. */
+	/*
+	 * The node's votes before quorum was forced. Valid only while some node is @outdated. If
+	 * this is 0 for all nodes, the votes are unknown, because quorum was forced more than once.
+	 */
 	u32 base_votes;
 	u8 state;
 	/* The node's state before the current change. This is 0 unless the nodelist is joint. */

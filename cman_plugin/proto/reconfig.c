@@ -298,6 +298,13 @@ static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_node
 	cman_for_each(i, cman_nodes_eligible_to_join(next) & ~staying)
 		next->node[i].outdated = true;
 	save_votes_before_forced_quorum(sm, next);
+	/*
+	 * If quorum is forced again, the missing nodes may use any nodelist since the first time,
+	 * including a later one that this node has not seen. Their votes are therefore unknown.
+	 */
+	if (cman_nodes_with_outdated_nodelist(&sm->config.nodes))
+		cman_for_each(i, cman_indexes_below(next->nr))
+			next->node[i].base_votes = 0;
 	if (!cman_nodelist_is_within_size_limit(sm, next))
 		return -E2BIG;
 	/*

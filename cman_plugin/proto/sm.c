@@ -210,8 +210,8 @@ static enum cman_drop sm_try_become_member(struct cman_sm *sm, const struct cman
 static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 				    const struct cman_msg *msg)
 {
+	cman_bootstrap_cancel_confirmations(sm, from);
 	cman_detect_recv_hello(sm, from, msg);
-	cman_bootstrap_clear_powered_off(sm, from->index);
 	cman_paxos_observe_ballot(&sm->paxos, msg->ballot);
 	if (msg->version <= sm->config.nodes.version)
 		sm->join.met |= cman_bit(from->index);

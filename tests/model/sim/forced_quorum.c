@@ -321,6 +321,15 @@ static void run_ticks(u32 nr)
 	}
 }
 
+/* Like "vcsctl fence confirm" on host @i, while that host waits to join or to form a cluster. */
+static void confirm_node_off(u32 i, u32 n)
+{
+	struct cman_event event = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = n + 1 };
+
+	if (hosts[i].is_on && !hosts[n].is_on && !send_event(i, &event))
+		model_log("node %u confirms that node %u is off", i + 1, n + 1);
+}
+
 /* Like "vcsctl quorum force" on host @i. The hosts that are silent must be off, and lose votes. */
 static bool force_quorum(u32 i)
 {
@@ -341,6 +350,8 @@ static bool force_quorum(u32 i)
 		return false;
 	model_log("node %u forces quorum without %#llx", i + 1, (unsigned long long)off);
 	model_cover("forced quorum", 1);
+	cman_for_each(n, status.role == CMAN_ROLE_MEMBER ? 0 : off)
+		confirm_node_off(i, n);
 	return true;
 }
 
@@ -353,16 +364,6 @@ static void change_votes(u32 i)
 	nodes.node[n].votes = random() % 4;
 	if (hosts[i].is_on && !send_event(i, &event))
 		model_log("node %u gives node %u %u votes", i + 1, n + 1, nodes.node[n].votes);
-}
-
-/* Like "vcsctl fence confirm" on host @i, while that host waits to join or to form a cluster. */
-static void confirm_off(u32 i)
-{
-	u32 n = random_host();
-	struct cman_event event = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = n + 1 };
-
-	if (hosts[i].is_on && !hosts[n].is_on && !send_event(i, &event))
-		model_log("node %u confirms that node %u is off", i + 1, n + 1);
 }
 
 static void partition(cman_set side)
@@ -428,6 +429,11 @@ static void stall_briefly(u32 i)
 	hosts[i].is_stalled = false;
 }
 
+static void confirm_off(u32 i)
+{
+	confirm_node_off(i, random_host());
+}
+
 static void force_quorum_again(u32 i)
 {
 	force_quorum(i);
@@ -489,6 +495,51 @@ static cman_set lose_majority(void)
 	return missing;
 }
 
+/*
+ * Let the missing hosts rejoin, and change the votes while only some hosts can store the change.
+ * Then cut the power. Return the hosts that stay off, which are those with a working disk.
+ */
+static cman_set lose_hosts_with_latest_nodelist(void)
+{
+	cman_set missing = 0;
+	u32 i;
+
+	cman_for_each(i, all_hosts) {
+		hosts[i].stays_off = false;
+		hosts[i].disk_is_broken = false;
+	}
+	run_ticks(2 * SETTLE_TICKS);
+	cman_for_each(i, all_hosts) {
+		missing |= chance(400) ? cman_bit(i) : 0;
+		hosts[i].disk_is_broken = !(missing & cman_bit(i));
+	}
+	change_votes(random_host());
+	run_ticks(SETTLE_TICKS);
+	cman_for_each(i, all_hosts) {
+		hosts[i].stays_off = missing & cman_bit(i);
+		hosts[i].disk_is_broken = false;
+		power_off(i, "power failure");
+	}
+	return missing;
+}
+
+/* Return false if the seed should end. Otherwise, host *@forcer has forced quorum. */
+static bool force_quorum_without(cman_set missing, u32 *forcer)
+{
+	/* Most of the rule concerns several survivors, so skip most seeds that have only one. */
+	if (cman_set_weight(all_hosts & ~missing) < (chance(100) ? 1 : 2))
+		return false;
+	boot_rate = 1000;
+	run_ticks(SETTLE_TICKS);
+	do
+		*forcer = random_host();
+	while (missing & cman_bit(*forcer));
+	if (!force_quorum(*forcer))
+		return false;
+	run_ticks(chance(800) ? SETTLE_TICKS : random() % SETTLE_TICKS);
+	return true;
+}
+
 static void run_seed(uint64_t seed)
 {
 	cman_set missing;
@@ -497,17 +548,14 @@ static void run_seed(uint64_t seed)
 	srandom(seed ^ seed >> 32);
 	form_cluster();
 	missing = lose_majority();
-	/* Most of the rule concerns several survivors, so skip most seeds that have only one. */
-	if (cman_set_weight(all_hosts & ~missing) < (chance(100) ? 1 : 2))
+	if (!force_quorum_without(missing, &forcer))
 		return;
-	boot_rate = 1000;
-	run_ticks(SETTLE_TICKS);
-	do
-		forcer = random_host();
-	while (missing & cman_bit(forcer));
-	if (!force_quorum(forcer))
-		return;
-	run_ticks(chance(800) ? SETTLE_TICKS : random() % SETTLE_TICKS);
+	if (seed % 4 == 0) {
+		missing = lose_hosts_with_latest_nodelist();
+		if (!force_quorum_without(missing, &forcer))
+			return;
+		model_cover("quorum forced again after a rejoin", 1);
+	}
 
 	boot_rate = 100 + random() % 500;
 	partition(missing);
@@ -523,6 +571,7 @@ static void run_seed(uint64_t seed)
 static bool require_coverage(void)
 {
 	model_require_coverage("forced quorum");
+	model_require_coverage("quorum forced again after a rejoin");
 	model_require_coverage("member of another cluster fenced");
 	model_require_coverage("join blocked");
 	return true;
