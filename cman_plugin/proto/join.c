@@ -31,22 +31,27 @@ static void join_start(struct cman_sm *sm, u32 index)
  * node from rejoining after its reboot ensures that our cluster shrinks until only the second
  * cluster is left. Otherwise both clusters would keep running, and both would write to the shared
  * storage (safety.rst, T5).
+ *
+ * A second cluster is ruled out once a majority of the earlier nodelist has stored the current one.
+ * Nodes that were removed or confirmed as powered off do not count towards that majority: they may
+ * have agreed to a change of votes that the remaining nodes have missed.
  */
 cman_set cman_nodes_blocking_join(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
-	cman_set missing = cman_monitored_nodes(sm) & ~sm->bootstrap.powered_off;
+	cman_set not_stored = cman_indexes_below(nodes->nr) & ~cman_self_bit(sm), missing;
 	u32 i;
 
-	cman_for_each(i, missing) {
+	cman_for_each(i, cman_monitored_nodes(sm)) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
 		if (cman_rx_is_recent(sm, other->last_rx_ms) && other->stored > nodes->version &&
 		    other->nodelist_digest == sm->options.nodelist_digest)
-			missing &= ~cman_bit(i);
+			not_stored &= ~cman_bit(i);
 	}
+	missing = not_stored & cman_monitored_nodes(sm) & ~sm->bootstrap.powered_off;
 	if (!(missing & cman_nodes_with_outdated_nodelist(nodes)) || sm->join.survivor ||
-	    !cman_had_majority_before_forced_quorum(nodes, missing))
+	    !cman_had_majority_before_forced_quorum(nodes, not_stored))
 		return 0;
 	return missing;
 }

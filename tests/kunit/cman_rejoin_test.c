@@ -93,14 +93,37 @@ static void quorum_forced_during_change_assumes_old_majority_test(struct kunit *
 	KUNIT_EXPECT_TRUE(test, cman_had_majority_before_forced_quorum(nodes, BIT(1)));
 }
 
-static void confirm_off_lets_rebooted_node_join_test(struct kunit *test)
+/* Any one of the missing nodes might hold a majority in a nodelist that node 5 has never seen. */
+static void rebooted_node_joins_once_all_are_confirmed_off_test(struct kunit *test)
 {
-	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = 2 };
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
+	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF };
+	u32 nodeid;
 
 	reboot_node(w, 4);
 	run_ticks(w, WAIT_TICKS);
-	sm_send_event(w, 4, &off);
+	for (nodeid = 2; nodeid <= 4; nodeid++) {
+		KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[4]).quorate);
+		off.powered_off.nodeid = nodeid;
+		sm_send_event(w, 4, &off);
+		run_ticks(w, 3 * WAIT_TICKS);
+	}
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
+}
+
+static void rebooted_node_joins_once_all_are_removed_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum_with_two_survivors(test, false);
+	struct cman_nodelist *nodes;
+	u32 i;
+
+	reboot_node(w, 4);
+	for (i = 1; i < 4; i++) {
+		run_ticks(w, 3 * WAIT_TICKS);
+		KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[4]).quorate);
+		nodes = edit_nodelist(w, 0, BIT(i), CMAN_NODE_REMOVED);
+		KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+	}
 	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
 }
@@ -245,7 +268,8 @@ static struct kunit_case cman_rejoin_cases[] = {
 	KUNIT_CASE(rebooted_node_waits_for_missing_majority_test),
 	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
 	KUNIT_CASE(quorum_forced_during_change_assumes_old_majority_test),
-	KUNIT_CASE(confirm_off_lets_rebooted_node_join_test),
+	KUNIT_CASE(rebooted_node_joins_once_all_are_confirmed_off_test),
+	KUNIT_CASE(rebooted_node_joins_once_all_are_removed_test),
 	KUNIT_CASE(node_rebooted_before_forced_quorum_joins_test),
 	KUNIT_CASE(half_with_the_tie_breaker_had_a_majority_test),
 	KUNIT_CASE(live_node_with_another_nodelist_blocks_a_join_test),

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests which nodes "vcsctl quorum force" verifies and confirms as off, on node 1 of three. */
 #include <getopt.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include "vcsctl/fence/override.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "test.h"
@@ -139,6 +141,25 @@ static void force_is_refused_with_reservation_fencing(void **state)
 	assert_false(was_applied);
 }
 
+static void node_that_is_being_removed_is_not_invited_to_rejoin(void **state)
+{
+	FILE *real_stdout = stdout, *real_stderr = stderr;
+	char output[1024] = "";
+	int ret;
+
+	cluster.nodelist.nodes[2].state = VCS_NODELIST_REMOVED;
+	stdout = fmemopen(output, sizeof(output), "w");
+	stderr = stdout;
+	ret = force_quorum(true);
+	fclose(stdout);
+	stdout = real_stdout;
+	stderr = real_stderr;
+	assert_int_equal(ret, VCSCTL_OK);
+	assert_non_null(strstr(output, "from that host before it boots"));
+	assert_non_null(strstr(output, " 2 votes=1"));
+	assert_null(strstr(output, " 3 votes=1"));
+}
+
 static int reset_cluster(void **state)
 {
 	cluster = (struct change){ .nodelist = { .self = 1, .nr = 3 } };
@@ -162,6 +183,7 @@ int main(void)
 		TEST(fence_confirmations_name_the_verified_incarnations),
 		TEST(force_is_refused_if_missing_voteless_node_is_not_named),
 		TEST(force_is_refused_with_reservation_fencing),
+		TEST(node_that_is_being_removed_is_not_invited_to_rejoin),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -65,6 +65,23 @@ static int check_all_missing_nodes_listed(struct change *change,
 	return VCSCTL_OK;
 }
 
+/*
+ * A forced quorum completes an interrupted removal. The removed node may not know of the removal,
+ * and the rules for missing nodes do not apply to it (safety.rst, T5).
+ */
+static void warn_about_removed_nodes(const struct change *change)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, &change->nodelist)
+		if (node->state == VCS_NODELIST_REMOVED)
+			fprintf(stderr,
+				"%s is being removed, and cannot rejoin.\n"
+				"Delete " CONF_DIR "/%s.* from that host before it boots. Otherwise, it could\n"
+				"form a separate cluster, and data would be LOST OR CORRUPTED.\n",
+				get_node_label(change, node->nodeid), change->conf.cluster);
+}
+
 static int prompt_to_force_quorum(struct change *change, const struct missing_nodes *missing)
 {
 	const struct nodelist_entry *node;
@@ -162,7 +179,7 @@ static int confirm_missing_node_fences(struct change *change, const struct missi
 	while (!is_quorate_without_missing_nodes(change, missing)) {
 		if (now_ms() > deadline_ms)
 			return vcsctl_fail(VCSCTL_TIMEOUT,
-					   "the missing nodes have lost their votes, but %s has not formed a quorate membership without them yet; see \"vcsctl status\"",
+					   "the missing nodes have lost their votes, but %s has not formed a quorate membership without them yet; see \"vcsctl status\", and repeat this command if a node has rebooted meanwhile",
 					   change->conf.cluster);
 		poll(NULL, 0, POLL_MS);
 	}
@@ -172,8 +189,7 @@ static int confirm_missing_node_fences(struct change *change, const struct missi
 	return VCSCTL_OK;
 }
 
-static void print_rejoin_instructions(const struct change *change,
-				      const struct missing_nodes *missing)
+static void print_rejoin_instructions(struct change *change, const struct missing_nodes *missing)
 {
 	const char *cluster = change->conf.cluster;
 
@@ -183,8 +199,11 @@ static void print_rejoin_instructions(const struct change *change,
 		      "When they are members again, give them their votes back:\n", cluster);
 	for (size_t i = 0; i < missing->nr; i++) {
 		const char *name = node_name(change->ctl, change->conf.path, missing->nodeids[i]);
+		struct nodelist_entry *node = nodelist_find(&change->nodelist, missing->nodeids[i]);
 		char id[16];
 
+		if (!node || node->state != VCS_NODELIST_ACTIVE)
+			continue;
 		snprintf(id, sizeof(id), "%u", missing->nodeids[i]);
 		change_printf(change, "  vcsctl node set %s %s votes=%u\n", cluster, name ?: id,
 			      missing->votes[i] ?: 1);
@@ -214,8 +233,10 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 				   "cannot force quorum: %s fences with reservations, so the missing nodes could not safely rejoin; to remove them instead, see \"vcsctl node remove -h\"",
 				   cluster);
 	ret = check_all_missing_nodes_listed(change, missing);
-	if (!ret && !yes)
-		ret = prompt_to_force_quorum(change, missing);
+	if (ret)
+		return ret;
+	warn_about_removed_nodes(change);
+	ret = yes ? VCSCTL_OK : prompt_to_force_quorum(change, missing);
 	if (ret)
 		return ret;
 	missing->incarnations = vcsctl_dump(change->ctl, VCS_CMD_GET_NODE, cluster);
