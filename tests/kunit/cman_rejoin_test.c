@@ -114,15 +114,14 @@ static void rebooted_node_joins_once_all_are_confirmed_off_test(struct kunit *te
 static void rebooted_node_joins_once_all_are_removed_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
-	struct cman_nodelist *nodes;
 	u32 i;
 
 	reboot_node(w, 4);
 	for (i = 1; i < 4; i++) {
 		run_ticks(w, 3 * WAIT_TICKS);
 		KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[4]).quorate);
-		nodes = edit_nodelist(w, 0, BIT(i), CMAN_NODE_REMOVED);
-		KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+		commit_node_state(w, BIT(i), CMAN_NODE_REMOVED);
+		commit_node_state(w, BIT(i), CMAN_NODE_TOMBSTONE);
 	}
 	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
