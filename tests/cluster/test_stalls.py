@@ -193,8 +193,9 @@ def link_cut_in_one_direction(site):
     site.lab.network.cut(3, 1)
 
 
-@fault('heartbeat:3|quorum', tier='check', seconds=7, with_corosync='quorum')
+@fault('heartbeat:3|quorum|heartbeat:[12]', tier='check', seconds=7, with_corosync='quorum')
 def node_fails_during_outage(site):
+    """When quorum returns, nodes 1 and 2 suspect each other for one more heartbeat interval."""
     site.fail_node()
     site.lab.network.partition([1], [2])
     site.check_stall_reports(6)
