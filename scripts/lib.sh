@@ -34,6 +34,8 @@ use_ccache()
 	command -v ccache >/dev/null || return 0
 	CCACHE_DIR=$(cache_dir)/ccache
 	export PATH=/usr/lib/ccache:$PATH CCACHE_DIR CCACHE_DEPEND=1 CCACHE_NOHASHDIR=1
+	# The default check, the file's timestamp, fails if the compiler is a wrapper script.
+	export CCACHE_COMPILERCHECK='%compiler% --version'
 }
 
 # metapackage_target PACKAGE: print the versioned package that an installed metapackage depends on.

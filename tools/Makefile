@@ -30,7 +30,8 @@ has_corosync := $(call if_installed,libcpg libquorum libcmap libcfg)
 has_libvirt := $(call if_installed,libvirt libxml-2.0)
 packages := libnl-3.0 libnl-genl-3.0 jansson inih libsystemd mount zlib \
 	$(has_corosync) $(has_libvirt)
-flags := -std=gnu11 -Wall -Wextra -Wmissing-prototypes -Werror -D_GNU_SOURCE -MMD -MP \
+# gnu2x selects C23. Unlike gnu23, that spelling also works with GCC 12 of Debian 12.
+flags := -std=gnu2x -Wall -Wextra -Wmissing-prototypes -Werror -D_GNU_SOURCE -MMD -MP \
 	-I$(out)/include -I$(here) $(shell $(PKG_CONFIG) --cflags $(packages))
 ldlibs := -pthread -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(packages))
 endif

@@ -76,7 +76,7 @@ def model_compiler_flags():
 
 def test_userspace_has_no_clang_warnings(tree=TOP):
     """Also check cman's protocol code, which the simulator compiles for user space."""
-    default = ['-D_GNU_SOURCE=', *(f'-I{path}' for path in INCLUDES),
+    default = ['-std=gnu2x', '-D_GNU_SOURCE=', *(f'-I{path}' for path in INCLUDES),
                *support.run('pkg-config', '--cflags', *LIBRARIES).split()]
     special = model_compiler_flags()
     for flags in special.values():

@@ -20,7 +20,8 @@
 #define TASK(name, stack)	{ name, stack, 0 }
 #define UNREADABLE(name, error)	{ name, NULL, error }
 #define INIT		TASK("init\n", "")
-#define SET_TASKS(...)	(tasks = (const struct task[]){ __VA_ARGS__, { 0 } })
+#define TASKS_MAX	16
+#define SET_TASKS(...)	memcpy(tasks, (struct task[TASKS_MAX]){ __VA_ARGS__ }, sizeof(tasks))
 #define IN_PROGRESS(...)	(SET_TASKS(__VA_ARGS__), replay_is_in_progress(&(pid_t){ 0 }))
 
 /*
@@ -33,8 +34,8 @@ struct task {
 	int error;
 };
 
-/* The first task has PID 1. */
-static const struct task *tasks;
+/* The first task has PID 1. An empty element ends the list. */
+static struct task tasks[TASKS_MAX];
 static bool scan_fails;
 
 static int count_tasks(void)
