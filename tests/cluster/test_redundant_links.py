@@ -339,8 +339,11 @@ def test_node_that_drops_only_new_connections_is_not_evicted(lab):
     # Wait longer than the eviction timeout.
     lab.sleep(45)
     filesystem.write_on_all()
-    assert not lab.events.find('has moved from link', source='dlmd', since=since)
-    assert not any(node.query('status').get('waiting_for') for node in filesystem.cluster)
+    assert not lab.events.find('^off', source='power')
+    # In real time, a slow host causes retransmissions, so vcs-dlmd tests the blocked port again.
+    if lab.mode == 'virtual':
+        assert not lab.events.find('has moved from link', source='dlmd', since=since)
+        assert not any(node.query('status').get('waiting_for') for node in filesystem.cluster)
 
 
 @pytest.mark.slow
