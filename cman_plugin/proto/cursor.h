@@ -40,7 +40,7 @@ static inline void cman_put_bytes(struct cman_writer *w, const void *data, size_
 {
 	u8 *p = cman_writer_reserve(w, n);
 
-	if (p && n)
+	if (!w->error && n)
 		memcpy(p, data, n);
 }
 
@@ -53,7 +53,7 @@ static inline void cman_put_u16(struct cman_writer *w, u16 v)
 {
 	u8 *p = cman_writer_reserve(w, 2);
 
-	if (p)
+	if (!w->error)
 		put_unaligned_le16(v, p);
 }
 
@@ -61,7 +61,7 @@ static inline void cman_put_u32(struct cman_writer *w, u32 v)
 {
 	u8 *p = cman_writer_reserve(w, 4);
 
-	if (p)
+	if (!w->error)
 		put_unaligned_le32(v, p);
 }
 
@@ -69,7 +69,7 @@ static inline void cman_put_u64(struct cman_writer *w, u64 v)
 {
 	u8 *p = cman_writer_reserve(w, 8);
 
-	if (p)
+	if (!w->error)
 		put_unaligned_le64(v, p);
 }
 
@@ -98,38 +98,38 @@ static inline void cman_get_bytes(struct cman_reader *r, void *data, size_t n)
 {
 	const u8 *p = cman_reader_consume(r, n);
 
-	if (p)
-		memcpy(data, p, n);
-	else
+	if (r->error)
 		memset(data, 0, n);
+	else if (n)
+		memcpy(data, p, n);
 }
 
 static inline u8 cman_get_u8(struct cman_reader *r)
 {
 	const u8 *p = cman_reader_consume(r, 1);
 
-	return p ? *p : 0;
+	return r->error ? 0 : *p;
 }
 
 static inline u16 cman_get_u16(struct cman_reader *r)
 {
 	const u8 *p = cman_reader_consume(r, 2);
 
-	return p ? get_unaligned_le16(p) : 0;
+	return r->error ? 0 : get_unaligned_le16(p);
 }
 
 static inline u32 cman_get_u32(struct cman_reader *r)
 {
 	const u8 *p = cman_reader_consume(r, 4);
 
-	return p ? get_unaligned_le32(p) : 0;
+	return r->error ? 0 : get_unaligned_le32(p);
 }
 
 static inline u64 cman_get_u64(struct cman_reader *r)
 {
 	const u8 *p = cman_reader_consume(r, 8);
 
-	return p ? get_unaligned_le64(p) : 0;
+	return r->error ? 0 : get_unaligned_le64(p);
 }
 
 /* Read a varint. Reject values above @max and encodings that are longer than necessary. */

@@ -3,7 +3,7 @@
 #include "../../cman_plugin/proto/cursor.h"
 #include "frame.h"
 
-void frame_encode_header(const struct frame *frame, u8 buf[static FRAME_HEADER_LEN])
+void frame_encode_header(const struct frame *frame, u8 *buf)
 {
 	struct cman_writer w = { .p = buf, .max = FRAME_HEADER_LEN };
 

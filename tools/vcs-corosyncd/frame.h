@@ -32,7 +32,7 @@ struct frame {
 };
 
 /* Write the header of @frame, FRAME_HEADER_LEN bytes, to @buf. */
-void frame_encode_header(const struct frame *frame, u8 buf[static FRAME_HEADER_LEN]);
+void frame_encode_header(const struct frame *frame, u8 *buf);
 /* Parse @buf into @frame. Returns false if @buf is malformed or has a different FRAME_VERSION. */
 bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
 /*
