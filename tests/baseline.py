@@ -20,7 +20,8 @@ def tree():
     with support.locked(support.BUILD / 'locks/baseline'):
         if not path.exists():
             _extract(path)
-    support.make(path / 'tools')
+    # Disable warnings, because the compiler may be newer than the baseline.
+    support.make(path / 'tools', 'CFLAGS=-O2 -g -w')
     return path
 
 

@@ -79,13 +79,14 @@ class Archive:
 
 @functools.cache
 def _list_shared_libraries(program, root):
-    environment = dict(os.environ)
+    # The hosts have no ld.so.cache. So prefer Debian's libraries to those that only the cache
+    # finds, such as the libgcc_s of a compiler in /opt.
+    path = '/lib/x86_64-linux-gnu'
     if root:
         usr = f'{root}/usr/lib/x86_64-linux-gnu'
-        environment['LD_LIBRARY_PATH'] = (f'{usr}:{root}/lib/x86_64-linux-gnu:'
-                                          f'{usr}/systemd:{usr}/ceph:{root}/lib:{root}/usr/lib')
+        path = f'{usr}:{root}{path}:{usr}/systemd:{usr}/ceph:{root}/lib:{root}/usr/lib:{path}'
     lines = subprocess.run(['ldd', program], capture_output=True, text=True, check=False,
-                           env=environment).stdout.splitlines()
+                           env=os.environ | {'LD_LIBRARY_PATH': path}).stdout.splitlines()
     for line in lines:
         if 'not found' in line:
             raise LabError(f'{program} needs {line.strip()}: run "scripts/deps lab"')
