@@ -111,8 +111,9 @@ kernel_args="console=ttyS0 quiet no_timer_check" \\
 
         Keep the guest's console pty open until that line appears, or QEMU would not read the input.
         """
+        # Discard the output: while cat splices into the agent's pipe, it blocks the agent's reads.
         job = self.lab.hosts[nodeid].start(
-            f'exec 3<>$(virsh -q ttyconsole {self.name}) && echo >&3 && exec cat <&3')
+            f'exec 3<>$(virsh -q ttyconsole {self.name}) && echo >&3 && exec cat <&3 >/dev/null')
         report = self.wait_next_counter_line()
         job.kill()
         job.wait()
