@@ -531,9 +531,9 @@ static bool force_quorum_without(cman_set missing, u32 *forcer)
 		return false;
 	boot_rate = 1000;
 	run_ticks(SETTLE_TICKS);
-	do
+	do {
 		*forcer = random_host();
-	while (missing & cman_bit(*forcer));
+	} while (missing & cman_bit(*forcer));
 	if (!force_quorum(*forcer))
 		return false;
 	run_ticks(chance(800) ? SETTLE_TICKS : random() % SETTLE_TICKS);

@@ -21,7 +21,8 @@
 #define UNREADABLE(name, error)	{ name, NULL, error }
 #define INIT		TASK("init\n", "")
 #define TASKS_MAX	16
-#define SET_TASKS(...)	memcpy(tasks, (struct task[TASKS_MAX]){ __VA_ARGS__ }, sizeof(tasks))
+#define SET_TASKS(...) \
+	memcpy(tasks, (struct task[TASKS_MAX]) { __VA_ARGS__ }, sizeof(tasks))
 #define IN_PROGRESS(...)	(SET_TASKS(__VA_ARGS__), replay_is_in_progress(&(pid_t){ 0 }))
 
 /*

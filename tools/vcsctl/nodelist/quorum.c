@@ -77,8 +77,8 @@ static void warn_about_removed_nodes(const struct change *change)
 		if (node->state == VCS_NODELIST_REMOVED)
 			fprintf(stderr,
 				"%s is being removed, and cannot rejoin.\n"
-				"Delete " CONF_DIR "/%s.* from that host before it boots. Otherwise, it could\n"
-				"form a separate cluster, and data would be LOST OR CORRUPTED.\n",
+				"Delete " CONF_DIR "/%s.* from that host before it boots.\n"
+				"Otherwise, it could form a separate cluster, and data would be LOST.\n",
 				get_node_label(change, node->nodeid), change->conf.cluster);
 }
 
