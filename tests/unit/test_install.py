@@ -14,7 +14,7 @@ TOOLS = support.TOP / 'tools'
 MAKE = f'make -C {TOOLS} DESTDIR=$PWD/root PREFIX=/usr'
 LIBVCS_FLAGS = ('$(PKG_CONFIG_PATH=root/usr/lib/pkgconfig PKG_CONFIG_SYSROOT_DIR=$PWD/root '
                 'pkg-config --cflags --libs libvcs)')
-CC = 'cc -std=gnu2x -Wall -Wextra -Werror -Wno-unused-parameter'
+CC = 'cc -std=gnu11 -Wall -Wextra -Werror -Wno-unused-parameter'
 
 
 @pytest.fixture
