@@ -82,8 +82,7 @@ uint32_t evict_timeout_ms(void)
 {
 	struct view view = { 0 };
 
-	/* After an upgrade, an old module that does not report the timeout may still be loaded. */
-	if (!query_cluster(&view) || !view.callback_timeout_ms)
+	if (!query_cluster(&view))
 		return UINT32_MAX;
 	/* A node that is cut off stays a member for the failure timeout, so wait longer. */
 	return MAX(view.callback_timeout_ms, view.failure_timeout_ms + view.failure_timeout_ms / 4);

@@ -265,17 +265,12 @@ static void reset_new_node_conns(void)
  */
 static void reject_new_nodes_and_reset_conns(void)
 {
-	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, older_daemons = 0, rejected;
+	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, rejected;
 	size_t i;
 
 	for (i = 0; i < nr_links; i++) {
 		broken[i] = reports[i].broken;
 		new_nodes |= reports[i].admitted ? 0 : BIT(i);
-		/*
-		 * During a recovery, this version of vcs-dlmd always reports a nonzero
-		 * resets_pending. So 0 identifies an older vcs-dlmd, which lacks the field.
-		 */
-		older_daemons |= reports[i].resets_pending ? 0 : BIT(i);
 	}
 	rejected = partition_choose_victims(broken, broken, nr_links, new_nodes, 0);
 	if (rejected & BIT(local)) {
@@ -290,11 +285,6 @@ static void reject_new_nodes_and_reset_conns(void)
 	local_report = reports[local];
 	resets_pending = local_report.resets_pending;
 	reset_new_node_conns();
-	/*
-	 * An older vcs-dlmd starts its DLM without waiting for the connection resets. Do not retry
-	 * a reset for such a node, because the DLM may be using the connection by then.
-	 */
-	resets_pending &= ~older_daemons;
 }
 
 static void on_health_group_finish(struct vcs_listener *l, void *arg)

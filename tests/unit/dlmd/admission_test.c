@@ -66,14 +66,14 @@ void __wrap_links_probe(struct link *all, size_t nr, size_t own,
 	all[PEER].reach = REACH_ALL;
 }
 
-static void receive_peer_health_report(struct health_report report, size_t len)
+static void receive_peer_health_report(struct health_report report)
 {
 	report.recovery_seq = recovery.seq;
-	on_health_group_message(NULL, PEER_NODE, &report, len, NULL);
+	on_health_group_message(NULL, PEER_NODE, &report, sizeof(report), NULL);
 }
 
-/* Run a recovery in which the peer sends the first @len bytes of @report. */
-static void run_recovery(struct health_report report, size_t len)
+/* Run a recovery in which the peer sends @report. */
+static void run_recovery(struct health_report report)
 {
 	static const struct vcs_group_member members[] = {
 		{ .incarnation = 10, .nodeid = LOCAL_NODE },
@@ -86,23 +86,22 @@ static void run_recovery(struct health_report report, size_t len)
 	on_health_group_start(NULL, &change, NULL);
 	advance_recovery();
 	on_health_group_message(NULL, LOCAL_NODE, &sent, sizeof(sent), NULL);
-	receive_peer_health_report(report, len);
+	receive_peer_health_report(report);
 	advance_recovery();
 	on_health_group_finish(NULL, NULL);
 }
 
 static void recover_and_finish_peer_reset(void)
 {
-	run_recovery((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
-		     sizeof(sent));
-	receive_peer_health_report((struct health_report){ .admitted = true }, sizeof(sent));
+	run_recovery((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) });
+	receive_peer_health_report((struct health_report){ .admitted = true });
 }
 
 static void recover_with_peer_reset_pending(void)
 {
 	join_status = 0;
 	peer_is_listed = true;
-	run_recovery((struct health_report){ .resets_pending = BIT(LOCAL) }, sizeof(sent));
+	run_recovery((struct health_report){ .resets_pending = BIT(LOCAL) });
 }
 
 static void assert_admission_waits_for(const char *expected)
@@ -127,11 +126,10 @@ static int setup(void **state)
 
 static void test_new_node_waits_for_dlm_connection_reset(void **state)
 {
-	run_recovery((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
-		     sizeof(sent));
+	run_recovery((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) });
 	assert_true(try_admit_local_node());
 	assert_admission_waits_for("departure:2");
-	receive_peer_health_report((struct health_report){ .admitted = true }, sizeof(sent));
+	receive_peer_health_report((struct health_report){ .admitted = true });
 	assert_true(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), 0);
 	assert_int_equal(nr_resets, 0);
@@ -144,14 +142,6 @@ static void test_new_node_waits_for_reset_by_first_member(void **state)
 	reports[0].resets_pending = BIT(local);
 	assert_true(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), -EAGAIN);
-}
-
-static void test_new_node_does_not_wait_for_reset_by_older_daemon(void **state)
-{
-	run_recovery((struct health_report){ .admitted = true },
-		     offsetof(struct health_report, resets_pending));
-	assert_true(try_admit_local_node());
-	assert_int_equal(health_group_admission_status(), 0);
 }
 
 static void test_new_node_waits_for_member_whose_dlmd_is_down(void **state)
@@ -206,14 +196,10 @@ static void test_postponed_connection_reset_runs_exactly_once(void **state)
 	assert_int_equal(nr_resets, 1);
 }
 
-/*
- * A new node with an older vcs-dlmd mounts as soon as the recovery has finished. The members must
- * therefore reset their DLM connections to that node during the recovery.
- */
 static void test_connection_is_reset_before_recovery_finishes(void **state)
 {
 	join_status = 0;
-	run_recovery((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
+	run_recovery((struct health_report){ .resets_pending = BIT(LOCAL) });
 	assert_int_equal(nr_resets, 1);
 }
 
@@ -244,25 +230,14 @@ static void test_next_recovery_cancels_pending_connection_reset(void **state)
 {
 	recover_with_peer_reset_pending();
 	peer_is_listed = false;
-	run_recovery((struct health_report){ .admitted = true }, sizeof(sent));
-	assert_true(retry_pending_conn_resets());
-	assert_int_equal(nr_resets, 0);
-}
-
-static void test_reset_is_not_postponed_for_an_older_daemon(void **state)
-{
-	join_status = 0;
-	peer_is_listed = true;
-	run_recovery((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
-	peer_is_listed = false;
+	run_recovery((struct health_report){ .admitted = true });
 	assert_true(retry_pending_conn_resets());
 	assert_int_equal(nr_resets, 0);
 }
 
 static void test_node_unreachable_from_a_member_is_not_admitted(void **state)
 {
-	run_recovery((struct health_report){ .admitted = true, .broken = BIT(LOCAL) },
-		     sizeof(sent));
+	run_recovery((struct health_report){ .admitted = true, .broken = BIT(LOCAL) });
 	assert_true(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), -EHOSTUNREACH);
 }
@@ -295,8 +270,6 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_new_node_waits_for_dlm_connection_reset, setup),
 		cmocka_unit_test_setup(test_new_node_waits_for_reset_by_first_member, setup),
-		cmocka_unit_test_setup(test_new_node_does_not_wait_for_reset_by_older_daemon,
-				       setup),
 		cmocka_unit_test_setup(test_new_node_waits_for_member_whose_dlmd_is_down, setup),
 		cmocka_unit_test_setup(test_new_node_ignores_nodes_that_do_not_use_dlmd, setup),
 		cmocka_unit_test_setup(test_group_query_error_fails_mount_unless_eintr, setup),
@@ -304,7 +277,6 @@ int main(void)
 		cmocka_unit_test_setup(test_connection_is_reset_before_recovery_finishes, setup),
 		cmocka_unit_test_setup(test_health_check_keeps_reporting_a_pending_reset, setup),
 		cmocka_unit_test_setup(test_next_recovery_cancels_pending_connection_reset, setup),
-		cmocka_unit_test_setup(test_reset_is_not_postponed_for_an_older_daemon, setup),
 		cmocka_unit_test_setup(test_node_unreachable_from_a_member_is_not_admitted, setup),
 		cmocka_unit_test_setup(test_daemon_reload_does_not_admit_a_waiting_node, setup),
 		cmocka_unit_test_setup(test_recovery_does_not_hide_or_delay_a_stall_report, setup),
