@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The health group's thread and protocol.
+ * The health group's thread and protocol, and the admission of new nodes. health_check.c finds the
+ * faults that this node reports, and health_report.c evaluates the reports of all nodes.
  *
  * In every recovery, each node probes all others and sends the results in a struct health_report,
  * so all nodes agree on which new nodes to reject. Afterwards a node sends a report whenever its
@@ -35,9 +36,9 @@
 #include "dlm_fix.h"
 #include "errors.h"
 #include "evict.h"
-#include "failover.h"
-#include "fs_health.h"
+#include "health_check.h"
 #include "health_group.h"
+#include "health_report.h"
 #include "link_monitor.h"
 #include "lock_deadlock.h"
 #include "member_list.h"
@@ -53,25 +54,6 @@
 #define LEAVE_POLL_MS		5
 #define SHUTDOWN_WARN_CHECKS	10
 #define ABSENT_MS		2000	/* report a peer's daemon as missing after this long */
-/* Report a freeze, a journal replay or a wait for admission only once it has lasted this long. */
-#define BRIEF_STALL_MS		2000
-
-/* The message that members exchange. In the node bitmaps, bit N stands for links[N]. */
-struct health_report {
-	uint64_t recovery_seq;
-	uint64_t admitted;	/* boolean: the group has already admitted the sender */
-	uint64_t broken;	/* peers with a broken link */
-	uint64_t expired;	/* peers whose link has been broken long enough for an eviction */
-	/* Links for which the sender has requested or holds the reset token. */
-	uint64_t claims;
-	uint64_t lossy;		/* peers to which the sender has significant packet loss */
-	uint64_t suspects;	/* nodes that the sender suspects of causing link faults */
-	uint32_t delayed_by_loss;	/* boolean: packet loss delays the sender's DLM */
-	uint16_t stall;		/* enum stall: the sender's current stall cause */
-	/* Nonzero if the sender has been deadlocked long enough to be evicted. */
-	uint16_t stall_expired;
-	uint64_t resets_pending;	/* nodes whose DLM connection the sender has yet to reset */
-};
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned int users;		/* number of local lockspaces */
@@ -87,20 +69,17 @@ static bool is_member;
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
 static bool (*is_in_group)(uint64_t incarnation);
-static enum stall (*local_stall)(void);
 static int wake_fd;		/* eventfd, signaled when another thread creates work */
 static bool should_join;
 static struct vcs_listener *listener;	/* NULL while not in the group */
 static bool is_rejected;		/* the group has rejected @listener */
-static struct link links[GROUP_NODES_MAX];
-static size_t nr_links, local;
+static struct health_members group;
 /*
  * Nodes that have left the health group but are still in a lockspace. In each element, since_ms is
  * the time at which the node left.
  */
 static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
-static struct health_report reports[GROUP_NODES_MAX];
 static uint64_t next_check_ms;		/* time of the next health check */
 /* This node's latest report, which may not have been sent yet. */
 static struct health_report local_report;
@@ -205,29 +184,29 @@ static void on_health_group_start(struct vcs_listener *l, const struct vcs_chang
 				  void *arg)
 {
 	static struct link old[GROUP_NODES_MAX];
-	bool after_handover = !nr_links && !health_group_admission_status();
+	bool after_handover = !group.nr && !health_group_admission_status();
 	size_t i;
 
 	(void)l;
 	(void)arg;
-	memcpy(old, links, sizeof(old));
-	memset(links, 0, sizeof(links));
-	nr_links = change->nr_members;
-	for (i = 0; i < nr_links; i++) {
-		link_init(&links[i], &change->members[i], old);
+	memcpy(old, group.links, sizeof(old));
+	memset(group.links, 0, sizeof(group.links));
+	group.nr = change->nr_members;
+	for (i = 0; i < group.nr; i++) {
+		link_init(&group.links[i], &change->members[i], old);
 		/*
 		 * The previous daemon may have just reset this link's connections, so mark the
 		 * link's reset token as used, which delays another reset.
 		 */
 		if (after_handover)
-			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
+			group.links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
 		if (change->members[i].nodeid == change->local->nodeid)
-			local = i;
+			group.local = i;
 	}
 	update_absent_nodes(change);
 	disk_check_start_recovery(change);
 	recovery = change->id;
-	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
+	unreported = UINT64_MAX >> (GROUP_NODES_MAX - group.nr);
 	phase = PHASE_PROBE;
 }
 
@@ -236,14 +215,15 @@ static void log_admission_failure(void)
 {
 	size_t i;
 
-	for (i = 0; i < nr_links; i++) {
-		if (reports[local].broken & BIT(i))
+	for (i = 0; i < group.nr; i++) {
+		if (group.reports[group.local].broken & BIT(i))
 			log_kmsg_error("cannot mount: TCP port %d of node %u (%s): %s",
-				       REACH_PORT, links[i].nodeid, links[i].host,
-				       link_describe_probe_error(&links[i]));
-		else if (reports[i].broken & BIT(local))
+				       REACH_PORT, group.links[i].nodeid, group.links[i].host,
+				       link_describe_probe_error(&group.links[i]));
+		else if (group.reports[i].broken & BIT(group.local))
 			log_kmsg_error("cannot mount: node %u cannot connect to TCP port %d of %s",
-				       links[i].nodeid, REACH_PORT, links[local].host);
+				       group.links[i].nodeid, REACH_PORT,
+				       group.links[group.local].host);
 		else
 			continue;
 		return;
@@ -253,9 +233,9 @@ static void log_admission_failure(void)
 /* Reset the DLM connection to each new node, unless a local lockspace still uses that node. */
 static void reset_new_node_conns(void)
 {
-	for (size_t i = 0; i < nr_links; i++)
+	for (size_t i = 0; i < group.nr; i++)
 		if ((resets_pending & BIT(i)) &&
-		    comms_reset_node(links[i].nodeid, links[i].incarnation, is_listed))
+		    comms_reset_node(group.links[i].nodeid, group.links[i].incarnation, is_listed))
 			resets_pending &= ~BIT(i);
 }
 
@@ -268,21 +248,21 @@ static void reject_new_nodes_and_reset_conns(void)
 	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, rejected;
 	size_t i;
 
-	for (i = 0; i < nr_links; i++) {
-		broken[i] = reports[i].broken;
-		new_nodes |= reports[i].admitted ? 0 : BIT(i);
+	for (i = 0; i < group.nr; i++) {
+		broken[i] = group.reports[i].broken;
+		new_nodes |= group.reports[i].admitted ? 0 : BIT(i);
 	}
-	rejected = partition_choose_victims(broken, broken, nr_links, new_nodes, 0);
-	if (rejected & BIT(local)) {
+	rejected = partition_choose_victims(broken, broken, group.nr, new_nodes, 0);
+	if (rejected & BIT(group.local)) {
 		log_admission_failure();
 		set_join_status(-EHOSTUNREACH);
 	}
-	for (i = 0; i < nr_links; i++) {
+	for (i = 0; i < group.nr; i++) {
 		/* Ignore the broken links: each involves a new node that was refused admission. */
-		reports[i].broken = 0;
-		reports[i].resets_pending &= new_nodes;
+		group.reports[i].broken = 0;
+		group.reports[i].resets_pending &= new_nodes;
 	}
-	local_report = reports[local];
+	local_report = group.reports[group.local];
 	resets_pending = local_report.resets_pending;
 	reset_new_node_conns();
 }
@@ -295,58 +275,13 @@ static void on_health_group_finish(struct vcs_listener *l, void *arg)
 	phase = PHASE_RUNNING;
 }
 
-/*
- * Copy the link bitmaps from each node's health report into the arrays. Returns the bitmap of nodes
- * that any report suspects of causing link faults.
- */
-static uint64_t collect_link_reports(const struct health_report *own, uint64_t *impaired,
-				     uint64_t *broken, uint64_t *expired)
-{
-	uint64_t suspects = 0;
-
-	for (size_t i = 0; i < nr_links; i++) {
-		const struct health_report *report = i == local ? own : &reports[i];
-
-		impaired[i] = report->broken | report->lossy;
-		broken[i] = report->broken;
-		expired[i] = report->expired;
-		suspects |= report->suspects;
-	}
-	return suspects;
-}
-
-static void evict_for_broken_links(void)
-{
-	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
-	uint64_t suspects = collect_link_reports(&reports[local], impaired, broken, expired);
-	uint64_t lossy = 0;
-
-	for (size_t i = 0; i < nr_links; i++)
-		if (reports[i].lossy)
-			lossy |= reports[i].lossy | BIT(i);
-	evict_partitioned_nodes(links, nr_links, local, impaired, expired, suspects, lossy);
-}
-
-/*
- * Of the deadlocked nodes, evict only the one with the lowest index, so that no two nodes fence
- * each other.
- */
-static void evict_first_deadlocked_node(void)
-{
-	size_t i = 0;
-
-	while (!reports[i].stall_expired)
-		i++;
-	evict_deadlocked_node(links, nr_links, local, i);
-}
-
 static void update_conn_reset_tokens(void)
 {
 	size_t i;
 
-	for (i = 0; i < nr_links; i++)
-		link_token_update(&links[i].token, reports[local].claims & BIT(i),
-				  reports[i].claims & BIT(local));
+	for (i = 0; i < group.nr; i++)
+		link_token_update(&group.links[i].token, group.reports[group.local].claims & BIT(i),
+				  group.reports[i].claims & BIT(group.local));
 }
 
 static void on_health_group_message(struct vcs_listener *l, uint32_t nodeid, const void *data,
@@ -358,20 +293,20 @@ static void on_health_group_message(struct vcs_listener *l, uint32_t nodeid, con
 	(void)l;
 	(void)arg;
 	memcpy(&new, data, len < sizeof(new) ? len : sizeof(new));
-	for (i = 0; i < nr_links && links[i].nodeid != nodeid; i++)
+	for (i = 0; i < group.nr && group.links[i].nodeid != nodeid; i++)
 		;
-	if (i < nr_links && !new.recovery_seq)
+	if (i < group.nr && !new.recovery_seq)
 		disk_check_receive(i, data, len);
-	if (i == nr_links || new.recovery_seq != recovery.seq)
+	if (i == group.nr || new.recovery_seq != recovery.seq)
 		return;
-	reports[i] = new;
+	group.reports[i] = new;
 	reports_changed = true;
 	if (!(unreported & ~BIT(i)))
 		update_conn_reset_tokens();
 	if (phase == PHASE_RUNNING && new.expired)
-		evict_for_broken_links();
+		health_evict_for_broken_links(&group);
 	if (phase == PHASE_RUNNING && new.stall_expired)
-		evict_first_deadlocked_node();
+		health_evict_first_deadlocked_node(&group);
 	if (!(unreported & BIT(i)))
 		return;
 	unreported &= ~BIT(i);
@@ -499,8 +434,8 @@ static uint64_t get_claimed_reset_tokens(void)
 	uint64_t claims = 0;
 	size_t i;
 
-	for (i = 0; i < nr_links; i++)
-		if (link_token_is_claimed(&links[i].token, now_ms()))
+	for (i = 0; i < group.nr; i++)
+		if (link_token_is_claimed(&group.links[i].token, now_ms()))
 			claims |= BIT(i);
 	return claims;
 }
@@ -515,12 +450,12 @@ static void probe_peers_in_recovery(void)
 	struct reference_nodes none = { .nr = 0 };
 
 	if (health_group_admission_status()) {
-		links_probe(links, nr_links, local, &none, true);
+		links_probe(group.links, group.nr, group.local, &none, true);
 		return;
 	}
-	for (size_t i = 0; i < nr_links; i++)
-		links[i].loss = REACH_LOSS_UNKNOWN;
-	links_test_tcp_connect(links, nr_links, local, ~BIT(local));
+	for (size_t i = 0; i < group.nr; i++)
+		group.links[i].loss = REACH_LOSS_UNKNOWN;
+	links_test_tcp_connect(group.links, group.nr, group.local, ~BIT(group.local));
 }
 
 static void advance_recovery(void)
@@ -530,7 +465,7 @@ static void advance_recovery(void)
 		.claims = get_claimed_reset_tokens(),
 		.stall = local_report.stall,	/* a recovery does not end a stall */
 		/* Any peer may be new, so report all resets as pending. */
-		.resets_pending = ~BIT(local),
+		.resets_pending = ~BIT(group.local),
 	};
 	bool leaving;
 	size_t i;
@@ -539,8 +474,9 @@ static void advance_recovery(void)
 		probe_peers_in_recovery();
 		phase = PHASE_SEND_REPORT;
 	}
-	for (i = 0; i < nr_links; i++)
-		if (i != local && (links[i].reach != REACH_ALL || link_has_severe_loss(&links[i])))
+	for (i = 0; i < group.nr; i++)
+		if (i != group.local &&
+		    (group.links[i].reach != REACH_ALL || link_has_severe_loss(&group.links[i])))
 			own.broken |= BIT(i);
 	pthread_mutex_lock(&lock);
 	own.admitted = !join_status;
@@ -577,9 +513,9 @@ static bool retry_pending_conn_resets(void)
 /* Return the ID of a member that has yet to reset its DLM connection to this node, or 0. */
 static uint32_t find_node_with_pending_conn_reset(void)
 {
-	for (size_t i = 0; i < nr_links; i++)
-		if (reports[i].resets_pending & BIT(local))
-			return links[i].nodeid;
+	for (size_t i = 0; i < group.nr; i++)
+		if (group.reports[i].resets_pending & BIT(group.local))
+			return group.links[i].nodeid;
 	return 0;
 }
 
@@ -588,8 +524,8 @@ static void note_node_without_daemon(const struct group_member *member, void *no
 {
 	if (!dlm_group_lockspace_name(member->group) || member->level != VCS_LEVEL_LOCK)
 		return;
-	for (size_t i = 0; i < nr_links; i++)
-		if (links[i].nodeid == member->nodeid)
+	for (size_t i = 0; i < group.nr; i++)
+		if (group.links[i].nodeid == member->nodeid)
 			return;
 	*(uint32_t *)nodeid = member->nodeid;
 }
@@ -622,36 +558,6 @@ static bool try_admit_local_node(void)
 	return true;
 }
 
-/*
- * Return the ID of the node that is the likely cause of the broken links, or 0 if no link is
- * broken.
- */
-static uint32_t find_link_fault_suspect(void)
-{
-	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
-	uint64_t suspects = collect_link_reports(&local_report, impaired, broken, expired);
-	uint64_t culprits = suspects ? partition_choose_victims(impaired, broken, nr_links,
-								UINT64_MAX, suspects) :
-				       0;
-
-	if (!culprits)
-		culprits = broken[local];
-	for (size_t i = 0; i < nr_links && !culprits; i++)
-		culprits = broken[i];
-	return culprits ? links[__builtin_ctzll(culprits)].nodeid : 0;
-}
-
-/* Return the index of the node with the most severe stall. The lowest index wins a tie. */
-static size_t find_node_with_worst_stall(void)
-{
-	size_t worst = 0;
-
-	for (size_t i = 1; i < nr_links; i++)
-		if (reports[i].stall > reports[worst].stall)
-			worst = i;
-	return worst;
-}
-
 /* Return the ID of a member whose vcs-dlmd has exited with a filesystem mounted, or 0. */
 static uint32_t find_node_without_daemon(void)
 {
@@ -673,9 +579,10 @@ static void publish_stall_cause(void)
 		[STALL_DLM_DEADLOCK] = "dlm-deadlock",
 		[STALL_REPLAY] = "replay", [STALL_NO_REPLAY] = "no-replay",
 	};
-	uint32_t nodeid = find_link_fault_suspect(), exited = find_node_without_daemon();
-	size_t index = find_node_with_worst_stall();
-	enum stall stall = reports[index].stall;
+	uint32_t nodeid = health_find_link_fault_suspect(&group, &local_report);
+	uint32_t exited = find_node_without_daemon();
+	size_t index = health_find_worst_stall(&group);
+	enum stall stall = group.reports[index].stall;
 	uint32_t recovering = 0;
 	char text[24] = "";
 
@@ -686,7 +593,7 @@ static void publish_stall_cause(void)
 	if (nodeid)
 		snprintf(text, sizeof(text), "tcp:%u", nodeid);
 	else if (stall != STALL_NONE && stall <= STALL_DEADLOCK)
-		snprintf(text, sizeof(text), "%s:%u", names[stall], links[index].nodeid);
+		snprintf(text, sizeof(text), "%s:%u", names[stall], group.links[index].nodeid);
 	else if (exited)
 		snprintf(text, sizeof(text), "daemon:%u", exited);
 	else if (recovering)
@@ -695,100 +602,11 @@ static void publish_stall_cause(void)
 	reports_changed = false;
 }
 
-/*
- * Return true once 90% of @timeout_ms has elapsed. The remaining 10% allows for the time needed to
- * detect the fault and fence the faulty node.
- */
-static bool timeout_is_nearly_expired(uint64_t elapsed_ms, uint32_t timeout_ms)
+/* Returns false if a recovery has begun. */
+static bool dispatch_group_events_during_check(void)
 {
-	return elapsed_ms >= timeout_ms - timeout_ms / 10;
-}
-
-static bool any_link_is_broken(void)
-{
-	for (size_t i = 0; i < nr_links; i++)
-		if (links[i].fault || reports[i].broken)
-			return true;
-	return false;
-}
-
-/* Probe all links and record the results in @own. Returns false if a recovery has begun. */
-static bool probe_and_update_links(struct health_report *own)
-{
-	bool was_broken = false, loss_delays_dlm = false;
-	struct reference_nodes ref_nodes;
-	uint32_t timeout_ms;
-	uint64_t members;
-	size_t i;
-
-	for (i = 0; i < nr_links; i++)
-		was_broken |= !!links[i].fault;
-	evict_find_reference_nodes(links, nr_links, &ref_nodes);
-	/* If a link is already broken, an eviction may follow, so probe thoroughly. */
-	links_probe(links, nr_links, local, &ref_nodes, was_broken);
-	/* Process group events first: a peer that did not reply may have left or failed. */
 	dispatch_group_events();
-	if (phase != PHASE_RUNNING)
-		return false;
-	for (i = 0; i < nr_links; i++)
-		loss_delays_dlm |= reports[i].delayed_by_loss;
-	links_update_fault_state(links, nr_links, local, loss_delays_dlm);
-
-	members = evict_find_cluster_members(links, nr_links);
-	timeout_ms = evict_timeout_ms();
-	for (i = 0; i < nr_links; i++) {
-		/* Restart the link's eviction timeout while the peer is not a cluster member. */
-		if (!(members & BIT(i)))
-			links[i].since_ms = links[i].last_ms;
-		if (!links[i].fault)
-			continue;
-		own->broken |= BIT(i);
-		own->delayed_by_loss |= links[i].delayed_by_loss;
-		if (timeout_is_nearly_expired(link_fault_duration_ms(&links[i]), timeout_ms))
-			own->expired |= BIT(i);
-	}
-	if (any_link_is_broken()) {
-		own->lossy = links_find_lossy(links, nr_links, local);
-		own->suspects = links_find_suspect_nodes(links, nr_links, local, &ref_nodes);
-	}
-	return true;
-}
-
-static void sample_local_stall(struct health_report *own)
-{
-	static enum stall previous;
-	static uint64_t since_ms;
-	enum stall stall = local_stall(), health = fs_health_sample(cluster);
-	uint64_t now = now_ms();
-
-	/*
-	 * Read the kernel log even during another kind of stall. Otherwise, the DLM's deadlock
-	 * message could be overwritten before the daemon has seen it.
-	 */
-	if (lock_deadlock_was_logged() && health == STALL_NONE)
-		health = STALL_DLM_DEADLOCK;
-	/*
-	 * Check for hung disk marker writes too: disk statistics omit writes that multipath has
-	 * queued.
-	 */
-	if (disk_check_write_is_hung())
-		health = STALL_DISK;
-	/* A replay that looks deadlocked may just be waiting for a broken link. */
-	if (stall == STALL_DEADLOCK && any_link_is_broken())
-		stall = STALL_NONE;
-	if (stall != previous) {
-		previous = stall;
-		since_ms = now;
-		if (stall == STALL_DEADLOCK)
-			log_kmsg_error("fsfreeze has deadlocked a journal replay on this node");
-	}
-	if (stall > STALL_FROZEN || now - since_ms >= BRIEF_STALL_MS)
-		own->stall = stall;
-	if (health > own->stall)
-		own->stall = health;
-	own->stall_expired = stall == STALL_DEADLOCK &&
-			     timeout_is_nearly_expired(now - since_ms + STALL_WINDOW_MS,
-						       evict_timeout_ms());
+	return phase == PHASE_RUNNING;
 }
 
 static void run_health_check(void)
@@ -798,22 +616,10 @@ static void run_health_check(void)
 		.admitted = local_report.admitted,
 		.resets_pending = local_report.resets_pending,
 	};
-	uint64_t stalled;
 
-	for (size_t i = 0; i < nr_links; i++) {
-		links[i].is_needed = is_listed(links[i].incarnation);
-		links[i].addr_is_stale = comms_addr_is_stale(links[i].nodeid, links[i].incarnation);
-	}
-	stalled = links_find_stalled(links, nr_links) & ~BIT(local);
-	for (size_t i = 0; i < nr_links; i++)
-		if (links[i].is_needed && (stalled & BIT(i)))
-			failover_mark_peer_stalled(links[i].nodeid);
-	if ((stalled || any_link_is_broken()) && !probe_and_update_links(&own))
+	if (!health_check_links(&group, &own, dispatch_group_events_during_check))
 		return;
-	for (size_t i = 0; i < nr_links; i++)
-		if ((reports[i].broken & BIT(local)) && !links[i].fault)
-			failover_note_peer_report(links[i].nodeid);
-	sample_local_stall(&own);
+	health_check_stalls(&group, &own);
 	own.claims = get_claimed_reset_tokens();
 	local_report = own;
 	publish_stall_cause();
@@ -822,7 +628,7 @@ static void run_health_check(void)
 	 * a deadlock has lasted long enough for an eviction, because the eviction may have been
 	 * skipped last time to preserve quorum.
 	 */
-	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
+	if (memcmp(&own, &group.reports[group.local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_timeout_ms()))
 		send_health_report(&own, VCS_NO_RECOVERY);
 }
@@ -892,7 +698,7 @@ static bool run_periodic_work(void)
 		return false;
 	if (reports_changed)
 		publish_stall_cause();
-	links_reconnect(links, nr_links, local);
+	links_reconnect(group.links, group.nr, group.local);
 	return disk_check_send_pending(listener) && is_done;
 }
 
@@ -998,8 +804,8 @@ bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
 	cluster = name;
 	is_listed = listed;
 	is_in_group = in_group;
-	local_stall = stall;
 	has_dlm_fix = dlm_fix_is_loaded();
+	health_check_init(name, listed, stall);
 	disk_check_init(name, health_group_wake_thread);
 	lock_deadlock_init();
 	enable_mtu_probing();

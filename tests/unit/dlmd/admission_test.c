@@ -138,8 +138,8 @@ static void test_new_node_waits_for_dlm_connection_reset(void **state)
 static void test_new_node_waits_for_reset_by_first_member(void **state)
 {
 	recover_and_finish_peer_reset();
-	local = 1;
-	reports[0].resets_pending = BIT(local);
+	group.local = 1;
+	group.reports[0].resets_pending = BIT(group.local);
 	assert_true(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), -EAGAIN);
 }
@@ -215,8 +215,7 @@ static bool peer_is_in_a_lockspace(uint64_t incarnation)
 
 static void test_health_check_keeps_reporting_a_pending_reset(void **state)
 {
-	is_listed = peer_is_in_a_lockspace;
-	local_stall = report_no_stall;
+	health_check_init(NULL, peer_is_in_a_lockspace, report_no_stall);
 	recover_with_peer_reset_pending();
 	run_health_check();
 	assert_true(sent.resets_pending & BIT(PEER));
@@ -259,7 +258,7 @@ static void test_recovery_does_not_hide_or_delay_a_stall_report(void **state)
 {
 	local_report.stall = STALL_DISK;
 	recover_and_finish_peer_reset();
-	assert_int_equal(reports[LOCAL].stall, STALL_DISK);
+	assert_int_equal(group.reports[LOCAL].stall, STALL_DISK);
 	local_report.stall = STALL_NONE;
 	next_check_ms = now_ms() + 100;
 	assert_in_range(poll_timeout_ms(), 0, 100);
