@@ -543,7 +543,8 @@ void cman_bootstrap_reset(struct cman_sm *sm, cman_set off)
 
 void cman_bootstrap_cancel_confirmations(struct cman_sm *sm, const struct cman_from *from)
 {
-	sm->bootstrap.powered_off &= ~cman_bit(from->index);
+	cman_set cancelled = cman_bit(from->index);
+
 	/*
 	 * After a forced quorum, a peer that has just booted may have been fenced by a second
 	 * cluster, which the confirmed nodes have formed in the meantime. That cluster would not
@@ -551,7 +552,13 @@ void cman_bootstrap_cancel_confirmations(struct cman_sm *sm, const struct cman_f
 	 */
 	if (cman_nodes_with_outdated_nodelist(&sm->config.nodes) &&
 	    sm->detect.peers[from->index].other.incarnation != from->incarnation)
-		sm->bootstrap.powered_off &= ~sm->eligible;
+		cancelled |= sm->eligible;
+	cancelled &= sm->bootstrap.powered_off;
+	sm->bootstrap.powered_off &= ~cancelled;
+	/* A member has no further use for the confirmations. */
+	if (cancelled && sm->role != CMAN_ROLE_MEMBER)
+		cman_log(sm, CMAN_LOG_CONFIRMATION_CANCELLED, from->index,
+			 cman_set_to_u64(cancelled), 0);
 }
 
 void cman_bootstrap_extend_timeouts(struct cman_sm *sm, u32 late_ms)

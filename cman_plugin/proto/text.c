@@ -319,6 +319,8 @@ static const char * const log_lines[] = {
 	[CMAN_LOG_FORM_PROPOSE] = "proposing a new cluster with $A, $b",
 	[CMAN_LOG_FORM_RECOVERED] =
 		"re-proposing the new cluster's first view, which was accepted under $b",
+	[CMAN_LOG_CONFIRMATION_CANCELLED] =
+		"$n has started, which cancels the power-off confirmation of $A; repeat \"vcsctl fence confirm\" for each node that is still off",
 	[CMAN_LOG_PREPARE] = "starting as coordinator of generation $a, $b",
 	[CMAN_LOG_RECOVERED] =
 		"recovered the proposal for consensus slot $a, accepted under $b",

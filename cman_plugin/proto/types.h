@@ -246,6 +246,7 @@ enum cman_log_code {
 	CMAN_LOG_FORM_WAITING,		/* a: missing nodes or unknown node ID, b: reason */
 	CMAN_LOG_FORM_PROPOSE,		/* a: members of the first view, b: ballot */
 	CMAN_LOG_FORM_RECOVERED,	/* b: ballot of the previously accepted first view */
+	CMAN_LOG_CONFIRMATION_CANCELLED, /* nodeid: the peer that started, a: confirmed nodes */
 	CMAN_LOG_PREPARE,		/* a: generation, b: ballot */
 	CMAN_LOG_RECOVERED,		/* a: slot, b: ballot of the value accepted earlier */
 	CMAN_LOG_PROPOSE_VIEW,		/* a: generation, b: removed nodes */

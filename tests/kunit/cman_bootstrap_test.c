@@ -236,6 +236,8 @@ static void confirm_off_refuses_live_or_invalid_node_test(struct kunit *test)
 	sm_start_node(w, 2, 3);
 	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_CONFIRMATION_CANCELLED));
+	KUNIT_EXPECT_FALSE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_CONFIRMATION_CANCELLED));
 	confirm_powered_off(w, 0, 3);
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EADDRINUSE);
 	confirm_powered_off(w, 0, 4);

@@ -109,6 +109,28 @@ static void rebooted_node_joins_once_all_are_confirmed_off_test(struct kunit *te
 		run_ticks(w, 3 * WAIT_TICKS);
 	}
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
+
+	/* The confirmations have served their purpose, so the return of node 2 is not logged. */
+	reboot_node(w, 1);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_FALSE(test, sm_has_logged(&w->nodes[4], CMAN_LOG_CONFIRMATION_CANCELLED));
+}
+
+static void booting_peer_cancels_the_confirmation_of_another_node_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum_with_two_survivors(test, false);
+	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = 4 };
+
+	reboot_node(w, 4);
+	run_ticks(w, WAIT_TICKS);
+	sm_send_event(w, 4, &off);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, w->nodes[4].sm->bootstrap.powered_off, BIT(3));
+
+	reboot_node(w, 0);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, w->nodes[4].sm->bootstrap.powered_off, 0);
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[4], CMAN_LOG_CONFIRMATION_CANCELLED));
 }
 
 static void rebooted_node_joins_once_all_are_removed_test(struct kunit *test)
@@ -268,6 +290,7 @@ static struct kunit_case cman_rejoin_cases[] = {
 	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
 	KUNIT_CASE(quorum_forced_during_change_assumes_old_majority_test),
 	KUNIT_CASE(rebooted_node_joins_once_all_are_confirmed_off_test),
+	KUNIT_CASE(booting_peer_cancels_the_confirmation_of_another_node_test),
 	KUNIT_CASE(rebooted_node_joins_once_all_are_removed_test),
 	KUNIT_CASE(node_rebooted_before_forced_quorum_joins_test),
 	KUNIT_CASE(half_with_the_tie_breaker_had_a_majority_test),
