@@ -337,25 +337,25 @@ static int begin_device_section(struct parser *p, const char *name)
 	return 0;
 }
 
-static int begin_section(struct ini_file *file, const char *title)
+static int begin_section(struct ini_file *file, const char *name)
 {
 	struct parser *p = (struct parser *)file;
 
 	p->section = NULL;
 	p->device = NULL;
-	if (!strcmp(title, "daemon"))
+	if (!strcmp(name, "daemon"))
 		return 0;
-	if (!strcmp(title, "default")) {
+	if (!strcmp(name, "default")) {
 		p->section = &p->config->defaults;
 		if (!p->section->line)
 			p->section->line = file->line;
 		return 0;
 	}
-	if (!strncmp(title, "node ", 5))
-		return begin_node_section(p, title + 5);
-	if (!strncmp(title, "device ", 7))
-		return begin_device_section(p, title + 7);
-	return ini_file_fail_unknown_section(file, title);
+	if (!strncmp(name, "node ", 5))
+		return begin_node_section(p, name + 5);
+	if (!strncmp(name, "device ", 7))
+		return begin_device_section(p, name + 7);
+	return ini_file_fail_unknown_section(file, name);
 }
 
 static int parse_key(struct ini_file *file, const char *key, const char *value)

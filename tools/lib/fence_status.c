@@ -94,7 +94,8 @@ static const char *describe_device_misconfiguration(const struct query *q)
 
 	if (q->ok_text && target->duplicate_nodeid) {
 		snprintf(text, sizeof(text), "WRONG: " CONFIG_MSG_DUPLICATE,
-			 section_label(target->duplicate_nodeid, target->duplicate_name).text);
+			 format_node_section(target->duplicate_nodeid,
+					     target->duplicate_name).text);
 		return text;
 	}
 	if (!q->ok_text || strcmp(q->ok_text, STATUS_OFF) || !target_is_live_member(target))

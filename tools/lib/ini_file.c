@@ -32,10 +32,10 @@ const char *ini_file_safe_name(const char *text)
 	return text[len] || len > 40 ? "***" : text;
 }
 
-int ini_file_fail_unknown_section(struct ini_file *ini, const char *title)
+int ini_file_fail_unknown_section(struct ini_file *ini, const char *name)
 {
 	return ini_file_fail(ini, "unknown section [%s]: valid sections are %s",
-			     ini_file_safe_name(title), ini->sections);
+			     ini_file_safe_name(name), ini->sections);
 }
 
 int ini_file_fail_duplicate_key(struct ini_file *ini, const char *key)
@@ -51,11 +51,11 @@ int ini_file_parse_u32(struct ini_file *ini, const char *key, const char *value,
 	return ini_file_fail(ini, "%s: expected a number from %u to %u", key, min, max);
 }
 
-uint32_t ini_file_section_nodeid(const char *title)
+uint32_t ini_file_section_nodeid(const char *name)
 {
 	uint32_t nodeid;
 
-	if (strncmp(title, "node ", 5) || !text_parse_u32(title + 5, 1, UINT32_MAX, &nodeid))
+	if (strncmp(name, "node ", 5) || !text_parse_u32(name + 5, 1, UINT32_MAX, &nodeid))
 		return 0;
 	return nodeid;
 }
@@ -83,18 +83,18 @@ static int validate_and_dispatch_key(void *arg, const char *section, const char 
 static void parse_section_header(struct ini_file *ini, const char *line)
 {
 	size_t len = strcspn(line + 1, "]\n");
-	char title[sizeof(ini->section)];
+	char name[sizeof(ini->section)];
 
 	if (line[1 + len] != ']') {
 		ini_file_fail(ini, "missing ] after the section name");
 		return;
 	}
-	snprintf(title, sizeof(title), "%.*s", (int)len, line + 1);
-	if (!len || len >= sizeof(title)) {
-		ini_file_fail_unknown_section(ini, title);
+	snprintf(name, sizeof(name), "%.*s", (int)len, line + 1);
+	if (!len || len >= sizeof(name)) {
+		ini_file_fail_unknown_section(ini, name);
 		return;
 	}
-	strcpy(ini->section, title);
+	strcpy(ini->section, name);
 	if (ini->on_section)
 		ini->on_section(ini, ini->section);
 }

@@ -35,12 +35,12 @@ int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 /* Returns @text if it looks like a key name, or "***" if it might be a password. */
 const char *ini_file_safe_name(const char *text);
 /* Wrappers around ini_file_fail() that report an unknown section or a duplicate key. */
-int ini_file_fail_unknown_section(struct ini_file *ini, const char *title);
+int ini_file_fail_unknown_section(struct ini_file *ini, const char *name);
 int ini_file_fail_duplicate_key(struct ini_file *ini, const char *key);
 /* Parses a number from @min to @max. Returns 0, or records an error and returns -1. */
 int ini_file_parse_u32(struct ini_file *ini, const char *key, const char *value,
 		       uint32_t min, uint32_t max, uint32_t *number);
-/* Returns N if @title is "node N" and N is a valid node ID, otherwise 0. */
-uint32_t ini_file_section_nodeid(const char *title);
+/* Returns N if the section name @name is "node N" and N is a valid node ID, otherwise 0. */
+uint32_t ini_file_section_nodeid(const char *name);
 
 #endif

@@ -9,7 +9,7 @@
 #include "node_label.h"
 #include "text.h"
 
-struct section_label section_label(uint32_t nodeid, const char *name)
+struct section_label format_node_section(uint32_t nodeid, const char *name)
 {
 	struct section_label label;
 

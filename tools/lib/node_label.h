@@ -9,14 +9,14 @@
 
 /*
  * A section name for messages. The array is wrapped in a struct so that it can be returned by
- * value, and section_label(...).text can be passed to printf().
+ * value, and format_node_section(...).text can be passed to printf().
  */
 struct section_label {
 	char text[96];
 };
 
 /* Returns "[node 2] (NAME)", or "[node 2]" if @name is NULL or empty. */
-struct section_label section_label(uint32_t nodeid, const char *name);
+struct section_label format_node_section(uint32_t nodeid, const char *name);
 
 /*
  * Reads the name of a node from @dir/@cluster.conf or, without such a file, from corosync.conf.

@@ -188,76 +188,76 @@ static const struct plock_op *op_queue_find_close(const struct op_queue *queue,
 
 /* Lock accounting */
 
-static int lock_account_compare(const void *a, const void *b)
+static int plock_counter_compare(const void *a, const void *b)
 {
-	const struct account *one = a, *other = b;
+	const struct plock_counter *one = a, *other = b;
 
 	return (one->id > other->id) - (one->id < other->id);
 }
 
-static struct account *lock_account_find(void *const *root, __u64 id)
+static struct plock_counter *plock_counter_find(void *const *root, __u64 id)
 {
-	const struct account key = { .id = id };
-	struct account **found = tfind(&key, root, lock_account_compare);
+	const struct plock_counter key = { .id = id };
+	struct plock_counter **found = tfind(&key, root, plock_counter_compare);
 
 	return found ? *found : NULL;
 }
 
-static struct account *lock_account_find_or_add(void **root, __u64 id)
+static struct plock_counter *plock_counter_find_or_add(void **root, __u64 id)
 {
-	struct account *account = lock_account_find(root, id);
+	struct plock_counter *counter = plock_counter_find(root, id);
 
-	if (account)
-		return account;
-	account = calloc(1, sizeof(*account));
-	if (!account)
+	if (counter)
+		return counter;
+	counter = calloc(1, sizeof(*counter));
+	if (!counter)
 		return NULL;
-	account->id = id;
-	if (tsearch(account, root, lock_account_compare))
-		return account;
-	free(account);
+	counter->id = id;
+	if (tsearch(counter, root, plock_counter_compare))
+		return counter;
+	free(counter);
 	return NULL;
 }
 
-static void lock_account_adjust_count(void **root, struct account *account, ssize_t delta)
+static void plock_counter_adjust(void **root, struct plock_counter *counter, ssize_t delta)
 {
-	account->nr += delta;
-	if (account->nr)
+	counter->nr += delta;
+	if (counter->nr)
 		return;
-	tdelete(account, root, lock_account_compare);
-	free(account);
+	tdelete(counter, root, plock_counter_compare);
+	free(counter);
 }
 
 /* Add @delta to the lock counts of @request's owner and UID. Returns false if out of memory. */
-static bool lock_accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request,
-				 ssize_t delta)
+static bool plock_usage_charge(struct plock_usage *usage, const struct dlm_plock_info *request,
+			       ssize_t delta)
 {
-	struct account *owner;
+	struct plock_counter *owner;
 
 	if (!delta)
 		return true;
-	owner = lock_account_find_or_add(&accounts->owners, request->owner);
+	owner = plock_counter_find_or_add(&usage->owners, request->owner);
 	if (owner && !owner->user)
-		owner->user = lock_account_find_or_add(&accounts->users,
-						       proc_get_uid(request->pid));
+		owner->user = plock_counter_find_or_add(&usage->users,
+							proc_get_uid(request->pid));
 	if (!owner || !owner->user)
 		return false;
-	lock_account_adjust_count(&accounts->users, owner->user, delta);
-	lock_account_adjust_count(&accounts->owners, owner, delta);
+	plock_counter_adjust(&usage->users, owner->user, delta);
+	plock_counter_adjust(&usage->owners, owner, delta);
 	return true;
 }
 
-static struct account *lock_accounts_find_owner(const struct accounts *accounts,
-						const struct dlm_plock_info *request)
+static struct plock_counter *plock_usage_find_owner(const struct plock_usage *usage,
+						    const struct dlm_plock_info *request)
 {
-	return lock_account_find(&accounts->owners, request->owner);
+	return plock_counter_find(&usage->owners, request->owner);
 }
 
-static void lock_accounts_clear(struct accounts *accounts)
+static void plock_usage_clear(struct plock_usage *usage)
 {
-	tdestroy(accounts->owners, free);
-	tdestroy(accounts->users, free);
-	*accounts = (struct accounts){ 0 };
+	tdestroy(usage->owners, free);
+	tdestroy(usage->users, free);
+	*usage = (struct plock_usage){ 0 };
 }
 
 /* Locks held by the local kernel */
@@ -267,7 +267,7 @@ static void local_plock_insert_locked(struct plock_sync *ps, const struct dlm_pl
 	size_t held = ps->own.nr_held;
 
 	exit_if_alloc_failed(plock_table_insert(&ps->own, info));
-	exit_if_alloc_failed(lock_accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
+	exit_if_alloc_failed(plock_usage_charge(&ps->usage, info, ps->own.nr_held - held));
 }
 
 static void local_plock_release_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
@@ -275,7 +275,7 @@ static void local_plock_release_locked(struct plock_sync *ps, const struct dlm_p
 	size_t held = ps->own.nr_held;
 
 	exit_if_alloc_failed(plock_table_release(&ps->own, info));
-	exit_if_alloc_failed(lock_accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
+	exit_if_alloc_failed(plock_usage_charge(&ps->usage, info, ps->own.nr_held - held));
 }
 
 static struct plock_op *add_plock_request_locked(struct plock_sync *ps,
@@ -284,8 +284,8 @@ static struct plock_op *add_plock_request_locked(struct plock_sync *ps,
 	struct plock_op *request = op_queue_add(&ps->ops, info);
 
 	exit_if_alloc_failed(request);
-	exit_if_alloc_failed(lock_accounts_charge(&ps->accounts, info,
-						  info->optype == DLM_PLOCK_OP_LOCK));
+	exit_if_alloc_failed(plock_usage_charge(&ps->usage, info,
+						info->optype == DLM_PLOCK_OP_LOCK));
 	return request;
 }
 
@@ -303,8 +303,8 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		local_plock_insert_locked(ps, &info);
 	if (!rv && info.optype == DLM_PLOCK_OP_UNLOCK)
 		local_plock_release_locked(ps, &info);
-	exit_if_alloc_failed(lock_accounts_charge(&ps->accounts, &info,
-						  -(info.optype == DLM_PLOCK_OP_LOCK)));
+	exit_if_alloc_failed(plock_usage_charge(&ps->usage, &info,
+						-(info.optype == DLM_PLOCK_OP_LOCK)));
 	if (other) {
 		info.ex = other->ex;
 		info.pid = other->pid;
@@ -369,7 +369,7 @@ static size_t count_local_plocks_locked(const struct plock_sync *ps)
 static void kill_process_over_limit_locked(const struct plock_sync *ps,
 					   const struct dlm_plock_info *info)
 {
-	const struct account *user = lock_accounts_find_owner(&ps->accounts, info)->user;
+	const struct plock_counter *user = plock_usage_find_owner(&ps->usage, info)->user;
 	bool node_is_full = count_local_plocks_locked(ps) > 2 * NODE_LOCKS_MAX;
 
 	if (user->nr <= (node_is_full ? FEW_LOCKS : 2 * USER_LOCKS_MAX))
@@ -394,7 +394,7 @@ static void apply_local_unlock_locked(struct plock_sync *ps, struct dlm_plock_in
 
 static void mark_refused_if_over_limit_locked(struct plock_sync *ps, struct plock_op *request)
 {
-	const struct account *user = lock_accounts_find_owner(&ps->accounts, &request->info)->user;
+	const struct plock_counter *user = plock_usage_find_owner(&ps->usage, &request->info)->user;
 
 	if (user->nr <= USER_LOCKS_MAX && count_local_plocks_locked(ps) <= NODE_LOCKS_MAX)
 		return;
@@ -641,7 +641,7 @@ void plock_sync_destroy(struct plock_sync *ps)
 	pthread_mutex_lock(&plock_mutex);
 	while (ps->ops.nr)
 		complete_op_locked(ps, TAILQ_FIRST(&ps->ops.all), -ENOLCK, NULL);
-	lock_accounts_clear(&ps->accounts);
+	plock_usage_clear(&ps->usage);
 	plock_table_clear(&ps->own);
 	plock_table_clear(&ps->all);
 	plock_table_clear(&ps->previous);

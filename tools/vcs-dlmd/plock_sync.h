@@ -53,16 +53,16 @@ void op_queue_remove(struct op_queue *queue, struct plock_op *op);
  * The number of held and requested locks for each local lock owner and each user. A request has no
  * UID, so all locks of an owner are charged to the user whose process made the first request.
  */
-struct accounts {
-	/* Two tsearch() trees of struct account: one for lock owners and one for users. */
+struct plock_usage {
+	/* Two tsearch() trees of struct plock_counter: one for lock owners and one for users. */
 	void *owners;
 	void *users;
 };
 
-struct account {
+struct plock_counter {
 	__u64 id;		/* lock owner or UID */
 	ssize_t nr;
-	struct account *user;	/* if @id is a lock owner, the account of that owner's UID */
+	struct plock_counter *user;	/* for a lock owner, the counter of the owner's UID */
 };
 
 /* Size of the ring buffer of kill records. When it is full, the oldest record is overwritten. */
@@ -95,7 +95,7 @@ struct plock_sync {
 	/* The fields below are protected by plock_mutex. */
 	struct plock_table own;		/* locks that the local kernel holds */
 	struct op_queue ops;
-	struct accounts accounts;	/* counts the locks in @own and @ops */
+	struct plock_usage usage;	/* counts the locks in @own and @ops */
 	struct kill_record kills[KILL_RECORDS_MAX];
 	size_t next_kill;
 	bool limit_logged;

@@ -19,7 +19,7 @@ static void log_config_errors(const struct fenced *f, const struct section *sect
 
 	if (target && target->duplicate_nodeid)
 		log_text(LOG_ERR, "node %u cannot be fenced: " CONFIG_MSG_DUPLICATE,
-			 target->nodeid, section_label(target->duplicate_nodeid, NULL).text);
+			 target->nodeid, format_node_section(target->duplicate_nodeid, NULL).text);
 	for (i = 0; target && i < target->nr_devices; i++) {
 		if (device_files_writable_only_by_root(&target->devices[i], reason,
 						       sizeof(reason)) ||

@@ -129,11 +129,11 @@ struct cluster_file {
 	char cluster[VCS_NAME_MAX + 1];
 };
 
-static int on_cluster_file_section(struct ini_file *ini, const char *title)
+static int on_cluster_file_section(struct ini_file *ini, const char *section)
 {
 	struct cluster_file *file = (struct cluster_file *)ini;
 	const struct config *config = file->list->config;
-	uint32_t nodeid = ini_file_section_nodeid(title);
+	uint32_t nodeid = ini_file_section_nodeid(section);
 
 	if (nodeid && !config_find_section(config, file->cluster, nodeid) &&
 	    !config_find_section(config, NULL, nodeid))

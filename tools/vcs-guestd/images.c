@@ -166,7 +166,7 @@ static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 	return false;
 }
 
-static bool check_writable_disks_unshared(xmlDoc *writer, xmlDoc *user, const char *listed,
+static bool check_writable_disks_unshared(xmlDoc *writer, xmlDoc *user, const char *other_name,
 					  char *error)
 {
 	struct chain top;
@@ -176,24 +176,24 @@ static bool check_writable_disks_unshared(xmlDoc *writer, xmlDoc *user, const ch
 		if (backing_chain_set_image(&top, disk) && domain_uses_image(user, disk, top.path))
 			return set_error(error,
 					 "guest %s also uses the writable disk %s: copy the image, or mark it <shareable/> in both guests",
-					 listed ?: "without a name", top.path);
+					 other_name ?: "without a name", top.path);
 	return true;
 }
 
 static bool check_no_image_conflict(xmlDoc *doc, const char *text, size_t len, char *error)
 {
 	char *xml = strndup(text, len), *name;
-	xmlDoc *listed;
+	xmlDoc *managed_doc;
 	bool exclusive;
 
 	if (!xml)
 		return set_error(error, "out of memory");
-	listed = xml_parse(xml);
-	name = xml_query(listed, "/domain/name");
-	exclusive = check_writable_disks_unshared(doc, listed, name, error) &&
-		    check_writable_disks_unshared(listed, doc, name, error);
+	managed_doc = xml_parse(xml);
+	name = xml_query(managed_doc, "/domain/name");
+	exclusive = check_writable_disks_unshared(doc, managed_doc, name, error) &&
+		    check_writable_disks_unshared(managed_doc, doc, name, error);
 	free(name);
-	xmlFreeDoc(listed);
+	xmlFreeDoc(managed_doc);
 	free(xml);
 	return exclusive;
 }

@@ -294,17 +294,17 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 static void save_domain_definitions(struct worker *w, const struct definitions *xml)
 {
 	char *next = disks_merge_from_live_xml(xml->persistent, xml->live, true);
-	bool is_listed = w->job->kind != JOB_ADD, is_safe;
+	bool is_managed = w->job->kind != JOB_ADD, is_safe;
 	const char *root;
 
 	if (!next) {
 		set_error(w->error, "out of memory");
 		return;
 	}
-	if (is_listed && domain_is_paused(w->domain))
+	if (is_managed && domain_is_paused(w->domain))
 		lock_paused_guest_images(w->job->slot, xml->live);
 	is_safe = check_can_fail_over(w, xml, next, &root);
-	if (is_listed) {
+	if (is_managed) {
 		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, xml->live);
 		write_guest_files(w, xml, next, root);
 		update_persistent_disks(w, xml);
@@ -637,10 +637,10 @@ static bool host_scan_has_guest(const struct host_scan *scan, const char *name)
 	return false;
 }
 
-/* If the unmanaged @domain has a disk on GFS2, appends its name to the list scan.unlisted. */
+/* If the unmanaged @domain has a disk on GFS2, appends its name to the list scan.unmanaged. */
 static void record_unmanaged_guest(struct worker *w, virDomainPtr domain)
 {
-	char *xml = virDomainGetXMLDesc(domain, 0), *names = w->job->scan.unlisted;
+	char *xml = virDomainGetXMLDesc(domain, 0), *names = w->job->scan.unmanaged;
 	char ignored[TEXT_SIZE];
 	const char *root = NULL;
 	size_t len = strlen(names);

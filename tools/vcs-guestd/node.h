@@ -37,7 +37,7 @@ struct job {
 		bool storage_failed;
 		bool has_unknown_qemu;	/* a domain without a guest file is running */
 		char load_error[TEXT_SIZE];	/* error for an unreadable guest file, or empty */
-		char unlisted[TEXT_SIZE];	/* names of the unmanaged domains that use GFS2 */
+		char unmanaged[TEXT_SIZE];	/* names of the unmanaged domains that use GFS2 */
 		size_t nr_files;
 		/* The headers of the guest files that the scan found. node.c frees the array. */
 		struct guest *files;

@@ -322,7 +322,7 @@ static void reply_with_guest_list(const struct node *node, const struct job_cont
 	json_object_set_new(all, "draining", json_boolean(node->self.draining));
 	json_object_set_new(all, "drain_blocked", guests_blocking_drain_json(node));
 	json_object_set_new(all, "load_error", json_string(node->scan.load_error));
-	json_object_set_new(all, "unlisted_guests", sanitized_json(node->scan.unlisted));
+	json_object_set_new(all, "unmanaged_guests", sanitized_json(node->scan.unmanaged));
 	send_reply_and_close(ctx->client, all);
 }
 

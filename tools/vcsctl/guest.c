@@ -70,8 +70,8 @@ static json_t *guest_find(const json_t *guest_list, const char *name)
 }
 
 /* Returns the display name of the node whose ID is @object[@key], or "-" if there is none. */
-static const char *host_label(struct vcsctl *ctl, const json_t *guest_list, const json_t *object,
-			      const char *key)
+static const char *host_display_name(struct vcsctl *ctl, const json_t *guest_list,
+				     const json_t *object, const char *key)
 {
 	uint32_t nodeid = vcs_json_int(object, key);
 
@@ -101,9 +101,9 @@ static void guest_print(struct vcsctl *ctl, const json_t *guest_list, const json
 
 	printf("%s: %s", vcs_json_str(guest, "guest"), vcs_json_str(guest, "state"));
 	if (vcs_json_int(guest, "migration_host"))
-		printf(" to %s", host_label(ctl, guest_list, guest, "migration_host"));
+		printf(" to %s", host_display_name(ctl, guest_list, guest, "migration_host"));
 	else if (vcs_json_int(guest, "host"))
-		printf(" on %s", host_label(ctl, guest_list, guest, "host"));
+		printf(" on %s", host_display_name(ctl, guest_list, guest, "host"));
 	printf(*message && !vcs_json_int(guest, "migration_host") ? ": %s\n" : "\n", message);
 	fflush(stdout);
 }
@@ -120,8 +120,8 @@ static void guest_add_row(struct vcsctl *ctl, struct table *rows, const json_t *
 		strftime(date, sizeof(date), "%F %T", &tm);
 	table_add_row(rows, (const char *[]) {
 		vcs_json_str(guest, "guest"), vcs_json_str(guest, "target_state"),
-		vcs_json_str(guest, "state"), host_label(ctl, guest_list, guest, "host"),
-		host_label(ctl, guest_list, guest, "prefer"), memory, date,
+		vcs_json_str(guest, "state"), host_display_name(ctl, guest_list, guest, "host"),
+		host_display_name(ctl, guest_list, guest, "prefer"), memory, date,
 		vcs_json_str(guest, "placement_reason"),
 	});
 }
@@ -163,11 +163,11 @@ static void guest_list_print(struct vcsctl *ctl, const json_t *guest_list)
 	json_array_foreach(json_object_get(guest_list, "hosts"), i, host)
 		if (*vcs_json_str(host, "unavailable_reason"))
 			printf("%s cannot host guests: %s\n",
-			       host_label(ctl, guest_list, host, "nodeid"),
+			       host_display_name(ctl, guest_list, host, "nodeid"),
 			       vcs_json_str(host, "unavailable_reason"));
 		else
 			printf("%s has %" PRId64 " MiB of memory available for guests\n",
-			       host_label(ctl, guest_list, host, "nodeid"),
+			       host_display_name(ctl, guest_list, host, "nodeid"),
 			       vcs_json_int(host, "free_mib"));
 	if (vcs_json_true(guest_list, "recovering"))
 		puts("this list may be stale during a recovery; see \"vcsctl listener list\"");
@@ -457,10 +457,10 @@ static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 	const char *name;
 	size_t i;
 
-	if (*vcs_json_str(guest_list, "unlisted_guests"))
+	if (*vcs_json_str(guest_list, "unmanaged_guests"))
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "not drained: GFS2 is in use by unmanaged guests: %s. Shut them down, or add them with \"vcsctl guest add\" so that the drain migrates them",
-				  vcs_json_str(guest_list, "unlisted_guests"));
+				  vcs_json_str(guest_list, "unmanaged_guests"));
 	json_array_foreach(json_object_get(guest_list, "guests"), i, guest) {
 		if (ret || vcs_json_int(guest, "host") != vcs_json_int(guest_list, "local_node"))
 			continue;

@@ -129,7 +129,7 @@ static int wait_report_timeout(struct wait_state *wait)
 	char text[STALL_TEXT_MAX];
 	int code;
 
-	cause = stall_cause_label(wait->ctl, spec->cluster, cause, text);
+	cause = format_stall_cause(wait->ctl, spec->cluster, cause, text);
 	code = vcsctl_fail(VCSCTL_TIMEOUT,
 			   "%s: still %s after %u s%s%s; the operation continues (see \"vcsctl status %s\")",
 			   spec->cluster, spec->activity, spec->seconds,

@@ -622,8 +622,8 @@ static void finish_and_check_simulation(void)
 		assert_int_equal(nodes[i].sync.own.nr_held, 0);
 		assert_int_equal(nodes[i].sync.ops.nr, 0);
 		assert_null(nodes[i].sync.all.files);
-		assert_null(nodes[i].sync.accounts.owners);
-		assert_null(nodes[i].sync.accounts.users);
+		assert_null(nodes[i].sync.usage.owners);
+		assert_null(nodes[i].sync.usage.users);
 		plock_sync_destroy(&nodes[i].sync);
 	}
 }

@@ -1165,9 +1165,9 @@ static void unmanaged_guest_on_gfs2_is_reported(void **state)
 {
 	define_and_save_guest();
 	assert_false(virDomainCreate(domain));
-	assert_string_equal(run_job(JOB_SCAN)->scan.unlisted, "");
+	assert_string_equal(run_job(JOB_SCAN)->scan.unmanaged, "");
 	assert_string_equal(run_job(JOB_ERASE)->error, "");
-	assert_string_equal(run_job(JOB_SCAN)->scan.unlisted, "web");
+	assert_string_equal(run_job(JOB_SCAN)->scan.unmanaged, "web");
 }
 
 static int set_up(void **state)

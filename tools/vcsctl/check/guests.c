@@ -23,10 +23,10 @@ static void check_guests_and_hosts(struct check *check, const json_t *guest_list
 	if (*vcs_json_str(guest_list, "load_error"))
 		check_report(check, CHECK_FAIL, "guests", "%s",
 			     vcs_json_str(guest_list, "load_error"));
-	if (*vcs_json_str(guest_list, "unlisted_guests"))
+	if (*vcs_json_str(guest_list, "unmanaged_guests"))
 		check_report(check, CHECK_WARN, "guests",
 			     "these unmanaged guests use GFS2 on this host and will not fail over: %s; to make them highly available, see \"vcsctl guest add\"",
-			     vcs_json_str(guest_list, "unlisted_guests"));
+			     vcs_json_str(guest_list, "unmanaged_guests"));
 	json_array_foreach(guests, i, entry)
 		if (*vcs_json_str(entry, "message"))
 			check_report(check, guest_has_failed(entry) ? CHECK_FAIL : CHECK_WARN,

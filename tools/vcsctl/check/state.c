@@ -149,7 +149,7 @@ static void report_pending_fence(struct check *check, const json_t *fence, const
 	const char *label = node_label_for_report(check, nodeid);
 	char age[32], remedy[STALL_TEXT_MAX];
 
-	if (fence_is_confirmed(fence))
+	if (fence_has_pending_confirmation(fence))
 		snprintf(remedy, sizeof(remedy), CONFIRMED_FENCE_TEXT);
 	else if (node_is_running(node))
 		snprintf(remedy, sizeof(remedy),

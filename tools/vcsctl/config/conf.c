@@ -68,7 +68,7 @@ static int parse_section(struct ini_file *file, const char *section)
 		if (conf->nodes[i].nodeid == nodeid)
 			return ini_file_fail(file,
 					     "duplicate section %s, first defined on line %d; use another node ID",
-					     conf_section_label(conf, nodeid).text,
+					     conf_format_node_section(conf, nodeid).text,
 					     conf->nodes[i].line);
 	if (conf->nr_nodes == CONF_NODES_MAX)
 		return ini_file_fail(file, "too many nodes; the limit is %d", CONF_NODES_MAX);
@@ -226,11 +226,11 @@ static int conf_parse_key_value(struct ini_file *file, const char *key, const ch
 			 parse_cluster_entry(file, r->conf, key, value);
 }
 
-struct section_label conf_section_label(const struct conf *conf, uint32_t nodeid)
+struct section_label conf_format_node_section(const struct conf *conf, uint32_t nodeid)
 {
 	const struct conf_node *node = conf_node(conf, nodeid);
 
-	return section_label(nodeid, node ? node->name : NULL);
+	return format_node_section(nodeid, node ? node->name : NULL);
 }
 
 /* Returns an address that a link of @node shares with a link of @other, or NULL. */
@@ -257,17 +257,17 @@ static int validate_node(struct ini_file *file, const struct conf *conf, size_t 
 	file->line = node->line;
 	if (!node->family)
 		return ini_file_fail(file, "%s has no address",
-				     section_label(node->nodeid, node->name).text);
+				     format_node_section(node->nodeid, node->name).text);
 	if (common)
 		return ini_file_fail(file, "%s has the same address on two links: %s",
-				     section_label(node->nodeid, node->name).text,
+				     format_node_section(node->nodeid, node->name).text,
 				     link_addr_text(common, text));
 	for (other = conf->nodes; other < node; other++) {
 		common = find_common_address(node, other);
 		if (common)
 			return ini_file_fail(file, "%s has the same address as %s: %s",
-					     section_label(node->nodeid, node->name).text,
-					     section_label(other->nodeid, other->name).text,
+					     format_node_section(node->nodeid, node->name).text,
+					     format_node_section(other->nodeid, other->name).text,
 					     link_addr_text(common, text));
 		if (*node->name && !strcasecmp(other->name, node->name))
 			return ini_file_fail(file, "[node %u] has the same name as [node %u]: %s",

@@ -78,7 +78,7 @@ uint16_t conf_port(const struct conf *conf);
 /* Returns NULL if @nodeid is not configured. */
 const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
 /* Returns "[node N]" for @nodeid, followed by the node's name if it has one. */
-struct section_label conf_section_label(const struct conf *conf, uint32_t nodeid);
+struct section_label conf_format_node_section(const struct conf *conf, uint32_t nodeid);
 const char *conf_format_address(int family, const void *addr, char *text, size_t len);
 /* If the kernel error @text quotes an option, returns that option's line in NAME.conf, or 0. */
 int conf_find_line_for_error(const struct conf *conf, const char *text);

@@ -54,15 +54,15 @@ static bool line_is_key_value(const char *line)
 }
 
 /*
- * Returns the header line of section @title, or NULL. Sets *@end to just after the section's last
+ * Returns the header line of @section, or NULL. Sets *@end to just after the section's last
  * "key = value" line. Any comments that follow are treated as part of the next section.
  */
-static const char *section_find(const char *text, const char *title, const char **end)
+static const char *section_find(const char *text, const char *section, const char **end)
 {
-	size_t len = strlen(title);
+	size_t len = strlen(section);
 	const char *line;
 
-	while (*text && (*text != '[' || strncmp(text + 1, title, len) || text[1 + len] != ']'))
+	while (*text && (*text != '[' || strncmp(text + 1, section, len) || text[1 + len] != ']'))
 		text = next_line(text);
 	if (!*text)
 		return NULL;
@@ -85,21 +85,21 @@ static void text_splice(char **text, const char *from, const char *to, const cha
 	*text = new;
 }
 
-static const char *section_find_or_add(char **text, const char *title, const char **end)
+static const char *section_find_or_add(char **text, const char *section, const char **end)
 {
 	const char *last = strchr(*text, '\0');
 	char head[128];
 
-	snprintf(head, sizeof(head), "\n[%s]\n", title);
-	if (!section_find(*text, title, end))
+	snprintf(head, sizeof(head), "\n[%s]\n", section);
+	if (!section_find(*text, section, end))
 		text_splice(text, last, last, head);
-	return section_find(*text, title, end);
+	return section_find(*text, section, end);
 }
 
 /* Returns a copy of the "key = value" lines of a section, or NULL if it does not exist. */
-static char *edit_get_section(const char *text, const char *title)
+static char *edit_get_section(const char *text, const char *section)
 {
-	const char *end, *line = section_find(text, title, &end);
+	const char *end, *line = section_find(text, section, &end);
 	char *body = line ? calloc(1, end - line + 1) : NULL;
 
 	if (line && !body)
@@ -110,10 +110,10 @@ static char *edit_get_section(const char *text, const char *title)
 	return body;
 }
 
-void edit_set_section(char **text, const char *title, const char *body)
+void edit_set_section(char **text, const char *section, const char *body)
 {
-	const char *end, *start = body ? section_find_or_add(text, title, &end) :
-					 section_find(*text, title, &end);
+	const char *end, *start = body ? section_find_or_add(text, section, &end) :
+					 section_find(*text, section, &end);
 
 	if (body)
 		text_splice(text, next_line(start), end, body);
@@ -121,9 +121,9 @@ void edit_set_section(char **text, const char *title, const char *body)
 		text_splice(text, start - (start - *text > 1 && start[-2] == '\n'), end, "");
 }
 
-void edit_set_key(char **text, const char *title, const char *key, const char *value)
+void edit_set_key(char **text, const char *section, const char *key, const char *value)
 {
-	const char *end, *line = section_find_or_add(text, title, &end);
+	const char *end, *line = section_find_or_add(text, section, &end);
 	size_t len = strlen(key);
 	char entry[512] = "";
 
@@ -156,18 +156,18 @@ void edit_set_disk(char **text, const char *wwid, const char *suffix)
 	text_splice(text, line, line < end ? next_line(line) : end, entry);
 }
 
-/* Returns the title of a node's section in fence.conf: "node N" or "node CLUSTER/N". */
-static const char *node_section_title(const struct conf *conf, const char *text, uint32_t nodeid)
+/* Returns the name of a node's section in fence.conf: "node N" or "node CLUSTER/N". */
+static const char *node_section_name(const struct conf *conf, const char *text, uint32_t nodeid)
 {
-	static char title[VCS_NAME_MAX + 20];
+	static char section[VCS_NAME_MAX + 20];
 	char *body;
 
-	snprintf(title, sizeof(title), "node %s/%u", conf->cluster, nodeid);
-	body = edit_get_section(text, title);
+	snprintf(section, sizeof(section), "node %s/%u", conf->cluster, nodeid);
+	body = edit_get_section(text, section);
 	if (!body && !conf_has_other_clusters(conf))
-		snprintf(title, sizeof(title), "node %u", nodeid);
+		snprintf(section, sizeof(section), "node %u", nodeid);
 	free(body);
-	return title;
+	return section;
 }
 
 /* Parse @text as fence.conf. Returns NULL and fills in @error if vcs-fenced would reject it. */
@@ -219,15 +219,15 @@ static bool node_needs_fence_section(const struct conf *conf, const struct confi
 static json_t *fence_sections_to_json(const struct target *target, const char *text,
 				      const char *body)
 {
-	char title[64], *lines = edit_get_section(text, "default");
+	char section[64], *lines = edit_get_section(text, "default");
 	json_t *sections = json_pack("{ss ss}", "node", body, "default", lines ?: "");
 	size_t i;
 
 	free(lines);
 	for (i = 0; sections && target && i < target->nr_devices && target->devices[i].name; i++) {
-		snprintf(title, sizeof(title), "device %s", target->devices[i].name);
-		lines = edit_get_section(text, title);
-		if (lines && json_object_set_new(sections, title, json_string(lines))) {
+		snprintf(section, sizeof(section), "device %s", target->devices[i].name);
+		lines = edit_get_section(text, section);
+		if (lines && json_object_set_new(sections, section, json_string(lines))) {
 			json_decref(sections);
 			sections = NULL;
 		}
@@ -249,7 +249,7 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 		       vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->fence_path, strerror(errno));
 	config = fence_conf_parse_text(conf, text, error);
 	unfenceable = config ? find_unfenceable_node(conf, config) : 0;
-	body = edit_get_section(text, node_section_title(conf, text, nodeid));
+	body = edit_get_section(text, node_section_name(conf, text, nodeid));
 	if (config && body) {
 		struct target *target = config_build_target(config, conf->cluster, nodeid);
 
@@ -264,18 +264,19 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 				  CONFIG_MSG_WITNESS "; use a node that has access to the disks");
 	else if (duplicate)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s, %s: " CONFIG_MSG_DUPLICATE, conf->fence_path,
-				  conf_section_label(conf, nodeid).text,
-				  conf_section_label(conf, duplicate).text);
+				  conf_format_node_section(conf, nodeid).text,
+				  conf_format_node_section(conf, duplicate).text);
 	else if (body && !*sections)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not valid UTF-8", conf->fence_path);
 	else if (body && unfenceable)
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "%s has no section %s; on every host, add a section for each node, then verify with \"vcs-fenced -t\"",
-				  conf->fence_path, conf_section_label(conf, unfenceable).text);
+				  conf->fence_path,
+				  conf_format_node_section(conf, unfenceable).text);
 	else if (!body && node_needs_fence_section(conf, config, nodeid))
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "no fence device is configured for the node; add a section [%s] to %s on this host. vcsctl then copies that section to the other nodes",
-				  node_section_title(conf, text, nodeid), conf->fence_path);
+				  node_section_name(conf, text, nodeid), conf->fence_path);
 	config_free(config);
 	free(body);
 	free(text);
@@ -295,26 +296,26 @@ static bool section_body_is_safe_to_insert(const char *body)
 	       (!*body || strchr(body, '\0')[-1] == '\n');
 }
 
-static bool is_shared_fence_section(const char *title)
+static bool is_shared_fence_section(const char *section)
 {
-	return !strcmp(title, "default") ||
-	       (!strncmp(title, "device ", strlen("device ")) && !strpbrk(title, "]\n") &&
-		strlen(title) <= 64);
+	return !strcmp(section, "default") ||
+	       (!strncmp(section, "device ", strlen("device ")) && !strpbrk(section, "]\n") &&
+		strlen(section) <= 64);
 }
 
 /*
  * Replace a section, or delete it if @body is NULL. Ignores a @body that fails
  * section_body_is_safe_to_insert(). Returns true if @text has changed.
  */
-static bool section_replace(char **text, const char *title, const char *body)
+static bool section_replace(char **text, const char *section, const char *body)
 {
-	char *old = edit_get_section(*text, title);
+	char *old = edit_get_section(*text, section);
 	bool changed = body ? section_body_is_safe_to_insert(body) && (!old || strcmp(old, body)) :
 			      !!old;
 
 	free(old);
 	if (changed)
-		edit_set_section(text, title, body);
+		edit_set_section(text, section, body);
 	return changed;
 }
 
@@ -322,28 +323,28 @@ static bool section_replace(char **text, const char *title, const char *body)
 static int fence_sections_apply(const struct conf *conf, char **text, uint32_t nodeid,
 				json_t *sections, char *error)
 {
-	bool changed = section_replace(text, node_section_title(conf, *text, nodeid),
+	bool changed = section_replace(text, node_section_name(conf, *text, nodeid),
 				       json_string_value(json_object_get(sections, "node")));
-	const char *title;
+	const char *section;
 	json_t *lines;
 	bool existed, is_empty;
 	char *old;
 
-	json_object_foreach(sections, title, lines) {
-		if (!is_shared_fence_section(title) || !json_is_string(lines))
+	json_object_foreach(sections, section, lines) {
+		if (!is_shared_fence_section(section) || !json_is_string(lines))
 			continue;
-		old = edit_get_section(*text, title);
-		existed = old || !strcmp(title, "default");
+		old = edit_get_section(*text, section);
+		existed = old || !strcmp(section, "default");
 		is_empty = !old && !json_string_length(lines);
 		free(old);
-		if (is_empty || !section_replace(text, title, json_string_value(lines)))
+		if (is_empty || !section_replace(text, section, json_string_value(lines)))
 			continue;
 		changed = true;
 		if (!existed || !conf_has_other_clusters(conf))
 			continue;
 		snprintf(error, CONFIG_ERROR_MAX,
 			 "%.200s: [%s] was not updated, because another cluster might use that section. Edit it to match fence.conf on the host where \"vcsctl node add\" or \"vcsctl node set\" was run",
-			 conf->fence_path, title);
+			 conf->fence_path, section);
 		return -1;
 	}
 	return changed;
@@ -365,7 +366,7 @@ static int fence_conf_validate_and_write(const struct conf *conf, char *text, bo
 	config_free(config);
 	if (unfenceable)
 		snprintf(reason, sizeof(reason), "%s would be missing",
-			 conf_section_label(conf, unfenceable).text);
+			 conf_format_node_section(conf, unfenceable).text);
 	if (!valid) {
 		snprintf(error, CONFIG_ERROR_MAX,
 			 "the sections received from another node would break fence.conf (%.300s); copy fence.conf from the node that sent them",

@@ -17,9 +17,9 @@
 char *read_regular_file(const char *path, size_t *len);
 
 /* Replace the entries of a section with @body, or delete the section if @body is NULL. */
-void edit_set_section(char **text, const char *title, const char *body);
+void edit_set_section(char **text, const char *section, const char *body);
 /* Set @key, or delete it if @value is NULL. Creates the section if necessary. */
-void edit_set_key(char **text, const char *title, const char *key, const char *value);
+void edit_set_key(char **text, const char *section, const char *key, const char *value);
 /* Set the "disk =" line of @wwid to @wwid plus @suffix, or delete the line if @suffix is NULL. */
 void edit_set_disk(char **text, const char *wwid, const char *suffix);
 

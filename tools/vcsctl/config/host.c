@@ -113,9 +113,9 @@ static const struct conf_node *check_host_name_conflict(const struct conf *conf,
 			continue;
 		snprintf(error, len,
 			 "%s: this host has the name of %s but the address %s of %s, so the wrong host could be fenced. Correct this host's address or host name, or run \"vcsctl node set NODE address=ADDRESS\" on a member",
-			 conf->path, section_label(other->nodeid, other->name).text,
+			 conf->path, format_node_section(other->nodeid, other->name).text,
 			 conf_format_address(node->family, &node->addr, address, sizeof(address)),
-			 section_label(node->nodeid, node->name).text);
+			 format_node_section(node->nodeid, node->name).text);
 		return NULL;
 	}
 	return node;
@@ -206,7 +206,7 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 	else if (node->family && !host_has_node_address(&host, node))
 		fprintf(stderr,
 			"vcsctl: the host name matches %s in %s, but that node's address is not configured on this host. This is expected with NAT; otherwise, correct the address in that file on every node\n",
-			section_label(node->nodeid, node->name).text, conf->path);
+			format_node_section(node->nodeid, node->name).text, conf->path);
 	return node;
 }
 
@@ -238,8 +238,8 @@ int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self)
 	if (conf_node(conf, last))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s: this host last joined as %s, but now has the address of %s, so the wrong host could be fenced. Correct this host's address, or run \"vcsctl node set NODE address=ADDRESS\" on a member. If this host has replaced that node, check fence.conf and delete %s",
-				   conf->path, conf_section_label(conf, last).text,
-				   section_label(self->nodeid, self->name).text, path);
+				   conf->path, conf_format_node_section(conf, last).text,
+				   format_node_section(self->nodeid, self->name).text, path);
 	snprintf(text, sizeof(text), "%u\n", self->nodeid);
 	mkdir(STATE_DIR, 0755);
 	if (file_replace(path, text, strlen(text)))

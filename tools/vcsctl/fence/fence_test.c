@@ -640,8 +640,8 @@ static int load_target_devices(struct fence_test *test, bool optional)
 	test->target = config_build_target(test->config, test->cluster, test->node->nodeid);
 	if (test->target && test->target->duplicate_nodeid)
 		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
-				   conf_section_label(&test->conf,
-						      test->target->duplicate_nodeid).text);
+				   conf_format_node_section(&test->conf,
+							    test->target->duplicate_nodeid).text);
 	return test->target || optional ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " defines no fence device for %s",
 			    test->label);

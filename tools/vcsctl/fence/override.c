@@ -79,7 +79,7 @@ struct override {
 	bool recorded[VCS_NODELIST_MAX_NODES];
 };
 
-static const char *override_node_label(const struct override *override, uint32_t nodeid)
+static const char *override_get_node_label(const struct override *override, uint32_t nodeid)
 {
 	return node_label(override->ctl, override->conf.path, nodeid);
 }
@@ -88,7 +88,7 @@ static int fail_node_still_running(const struct override *override, const struct
 				   const char *evidence, const char *remedy)
 {
 	return vcsctl_fail(VCSCTL_ERROR, "refused: %s is still running: %s. %s",
-			   override_node_label(override, node->nodeid), evidence, remedy);
+			   override_get_node_label(override, node->nodeid), evidence, remedy);
 }
 
 /*
@@ -155,7 +155,7 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 		if (!node->family)
 			fprintf(stderr,
 				"%s: the network is NOT checked for signs that the node is running, because %s has no address for it\n",
-				override_node_label(override, node->nodeid), conf->path);
+				override_get_node_label(override, node->nodeid), conf->path);
 	}
 	nodelist_free(&nodelist);
 	return VCSCTL_OK;
@@ -270,11 +270,11 @@ static enum power_state fence_with_device(const struct override *override,
 
 	if (device_is_distrusted(override, target, device)) {
 		fprintf(stderr, "%s: its %s device is NOT used: it " DISTRUST_REASON "\n",
-			override_node_label(override, target->nodeid), device->agent);
+			override_get_node_label(override, target->nodeid), device->agent);
 		return POWER_UNKNOWN;
 	}
 	fprintf(stderr, "%s: fencing with %s (at most %d s) ... ",
-		override_node_label(override, target->nodeid), device->agent, device->timeout);
+		override_get_node_label(override, target->nodeid), device->agent, device->timeout);
 	result = agent_run(device, "off");
 	if (result.end == AGENT_EXITED && !result.code)
 		fputs("done\n", stderr);
@@ -358,7 +358,7 @@ static int load_fence_devices(struct override *override)
 		ambiguity = target ? fence_devices_unsafe_reason(override, config, target) : NULL;
 		if (ambiguity) {
 			fprintf(stderr, "%s: its fence device is NOT used: %s\n",
-				override_node_label(override, target->nodeid), ambiguity);
+				override_get_node_label(override, target->nodeid), ambiguity);
 			target_free(target);
 		} else {
 			override->targets[i] = target;
@@ -377,7 +377,7 @@ static void mark_nodes_declared_off(struct override *override)
 
 	for (i = 0; i < override->nr_nodes; i++) {
 		nodeid = override->nodes[i].nodeid;
-		label = override_node_label(override, nodeid);
+		label = override_get_node_label(override, nodeid);
 		if (declared_off_is_recorded(cluster, nodeid))
 			continue;
 		override->recorded[i] = declared_off_add(cluster, nodeid);
@@ -490,13 +490,13 @@ static int check_no_unknown_gfs2_writer(const struct override *override,
 	if (activity->heartbeat_node)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: %s is still running: it has GFS2 filesystem %s mounted, and writes heartbeats to its disk. %s",
-				   override_node_label(override, activity->heartbeat_node),
+				   override_get_node_label(override, activity->heartbeat_node),
 				   activity->active, remedy);
 	if (activity->possible_owner)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: journal %u of GFS2 filesystem %s is being written, and vcsctl cannot tell whether the writer is a live member. Run this command on %s, which has the filesystem mounted, or stop all writers on the live members",
 				   activity->journal, activity->active,
-				   override_node_label(override, activity->possible_owner));
+				   override_get_node_label(override, activity->possible_owner));
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "refused: a node outside this partition is writing to GFS2 filesystem %s: journal %u is active, and belongs to no live member. %s",
 			   activity->active, activity->journal, remedy);
@@ -551,7 +551,7 @@ static int check_remote_mounts_have_visible_disks(const struct override *overrid
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "refused: %s has mounted GFS2 filesystem %s:%s, whose disk is not active on this host, so vcsctl cannot check whether that node still writes to it. "
 					   UNAVAILABLE_DISK_REMEDY,
-					   override_node_label(override, nodeid),
+					   override_get_node_label(override, nodeid),
 					   override->conf.cluster, name);
 	}
 	return VCSCTL_OK;
@@ -723,7 +723,7 @@ static int refuse_if_maybe_storage_fenced(const struct override *override)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "refused: %s holds DLM locks, but the missing nodes might have storage-fenced it and recovered those locks. Reboot that node before you restore its disk access, then repeat this command",
-			   override_node_label(override, found));
+			   override_get_node_label(override, found));
 }
 
 static void unmark_nodes_declared_off(const struct override *override)
@@ -850,7 +850,7 @@ int override_verify_single_node_join(struct vcsctl *ctl, const char *cluster, ui
 		return VCSCTL_OK;
 	vcsctl_fail(VCSCTL_ERROR,
 		    "refused: the nodelist has only this node, but another node might be running. The host listed as %s in %s is powered on, and %s. Restore the full nodelist",
-		    section_label(powered, node_name(ctl, cluster, powered)).text,
+		    format_node_section(powered, node_name(ctl, cluster, powered)).text,
 		    override.conf.fence_path, evidence);
 	fputs("To continue without the other nodes, first restore the nodelist. Then power\n"
 	      "those nodes off and run \"vcsctl node remove --powered-off\".\n"

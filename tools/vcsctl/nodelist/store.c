@@ -143,13 +143,13 @@ static int store_cluster_key(const struct conf *conf, const struct nodelist *nod
 	return ret;
 }
 
-static void edit_set_numeric_key(char **text, const char *title, const char *key, uint32_t value,
+static void edit_set_numeric_key(char **text, const char *section, const char *key, uint32_t value,
 				 uint32_t default_value)
 {
 	char digits[16];
 
 	snprintf(digits, sizeof(digits), "%u", value);
-	edit_set_key(text, title, key, value == default_value ? NULL : digits);
+	edit_set_key(text, section, key, value == default_value ? NULL : digits);
 }
 
 static void edit_node_section(char **text, const struct conf *conf, const struct nodelist *nodelist,
@@ -157,34 +157,34 @@ static void edit_node_section(char **text, const struct conf *conf, const struct
 {
 	const char *name =
 		json_string_value(nodelist_user_data_get(nodelist, node->nodeid, "name"));
-	char title[32], key[16], address[INET6_ADDRSTRLEN];
+	char section[32], key[16], address[INET6_ADDRSTRLEN];
 
-	snprintf(title, sizeof(title), "node %u", node->nodeid);
+	snprintf(section, sizeof(section), "node %u", node->nodeid);
 	if (name && *name && strlen(name) < sizeof(conf->nodes->name) &&
 	    !strpbrk(name, " \t\r\n[];#,"))
-		edit_set_key(text, title, "name", name);
-	edit_set_key(text, title, "address",
+		edit_set_key(text, section, "name", name);
+	edit_set_key(text, section, "address",
 		     conf_format_address(node->family, &node->addr, address, sizeof(address)));
 	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++) {
 		snprintf(key, sizeof(key), "link%u", link);
 		link_addr_text(&node->links.addr[link], address);
-		edit_set_key(text, title, key, *address ? address : NULL);
+		edit_set_key(text, section, key, *address ? address : NULL);
 	}
-	edit_set_numeric_key(text, title, "port", node->port, conf_port(conf));
-	edit_set_numeric_key(text, title, "votes", node->votes, 1);
+	edit_set_numeric_key(text, section, "port", node->port, conf_port(conf));
+	edit_set_numeric_key(text, section, "votes", node->votes, 1);
 }
 
 static void edit_conf_from_nodelist(char **text, const struct conf *conf, struct nodelist *nodelist)
 {
 	const struct nodelist_entry *node;
-	char title[32];
+	char section[32];
 	size_t i;
 
 	for (i = 0; i < conf->nr_nodes; i++) {
 		node = nodelist_find(nodelist, conf->nodes[i].nodeid);
-		snprintf(title, sizeof(title), "node %u", conf->nodes[i].nodeid);
+		snprintf(section, sizeof(section), "node %u", conf->nodes[i].nodeid);
 		if (!node || node->state == VCS_NODELIST_TOMBSTONE)
-			edit_set_section(text, title, NULL);
+			edit_set_section(text, section, NULL);
 	}
 	nodelist_for_each(node, nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE)

@@ -76,7 +76,7 @@ static void listeners_print(struct vcsctl *ctl, const char *cluster, const json_
 	size_t i;
 
 	json_array_foreach(listeners, i, l) {
-		cause = stall_cause_label(ctl, cluster, vcs_json_str(l, "waiting_for"), text);
+		cause = format_stall_cause(ctl, cluster, vcs_json_str(l, "waiting_for"), text);
 		age_text(vcs_json_int(l, "since_ms"), age, sizeof(age));
 		members = listener_format_members(ctl, cluster, l);
 		seq = vcs_json_int(l, "recovery_seq");

@@ -450,7 +450,7 @@ static void lock_resolve_path(json_t *lock, int pid)
 	json_object_set_new(lock, "path", json_string(name));
 }
 
-static void lock_add_command_names(json_t *lock, const char *which, int64_t local)
+static void lock_add_process_details(json_t *lock, const char *which, int64_t local)
 {
 	char command[32];
 	json_t *process;
@@ -479,8 +479,8 @@ static void locks_add_pids_and_names(const struct locks *locks)
 			flock_add_holder_pids(lock, locks);
 			flock_add_waiter_pids(lock, locks);
 		}
-		lock_add_command_names(lock, "holders", locks->local);
-		lock_add_command_names(lock, "waiters", locks->local);
+		lock_add_process_details(lock, "holders", locks->local);
+		lock_add_process_details(lock, "waiters", locks->local);
 		add_node_name_to_json(locks->ctl, locks->cluster, lock, "master", "master_name");
 		add_node_names_to_json(locks->ctl, locks->cluster, json_object_get(lock, "holders"),
 				       "nodeid", "name");
@@ -636,7 +636,7 @@ static bool print_recovering_lockspaces(const struct locks *locks)
 		age_text(vcs_json_int(lockspace, "since_ms"), age, sizeof(age));
 		printf("Locking in %s has been blocked for %s: waiting for %s. ",
 		       lockspace_name(lockspace), age,
-		       stall_cause_label(locks->ctl, locks->cluster, cause, text));
+		       format_stall_cause(locks->ctl, locks->cluster, cause, text));
 		puts("See \"vcsctl status\".");
 		found = true;
 	}

@@ -49,8 +49,8 @@ static void print_fence_event(struct vcsctl *ctl, const json_t *e)
 static void print_listener_event(struct vcsctl *ctl, const json_t *e)
 {
 	char text[STALL_TEXT_MAX];
-	const char *cause = stall_cause_label(ctl, vcs_json_str(e, "cluster"),
-					      vcs_json_str(e, "waiting_for"), text);
+	const char *cause = format_stall_cause(ctl, vcs_json_str(e, "cluster"),
+					       vcs_json_str(e, "waiting_for"), text);
 
 	printf("listener %s: %s%s%s", vcs_json_str(e, "listener"),
 	       vcs_json_str(e, "phase"), *cause ? ", waiting for " : "", cause);

@@ -325,8 +325,8 @@ static void append_expanded_template(struct vcsctl *ctl, const char *cluster, co
 	}
 }
 
-const char *stall_cause_label(struct vcsctl *ctl, const char *cluster, const char *cause,
-			      char text[STALL_TEXT_MAX])
+const char *format_stall_cause(struct vcsctl *ctl, const char *cluster, const char *cause,
+			       char text[STALL_TEXT_MAX])
 {
 	const struct explanation *e = find_stall_explanation(cause);
 	bool names_node = e && strstr(e->meaning, "{node}");
@@ -340,7 +340,7 @@ const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *c
 			  int64_t age_ms, char text[STALL_TEXT_MAX])
 {
 	const struct explanation *e = find_stall_explanation(cause);
-	size_t used = strlen(stall_cause_label(ctl, cluster, *cause ? cause : "nothing", text));
+	size_t used = strlen(format_stall_cause(ctl, cluster, *cause ? cause : "nothing", text));
 	char age[32];
 
 	snprintf(text + used, STALL_TEXT_MAX - used, "%s%s%s",

@@ -30,7 +30,7 @@ static inline bool is_inquorate_member(const json_t *cluster)
 	"the node was manually declared fenced, and the confirmation is about to take effect"
 
 /* Whether a pending fence has a manual confirmation that has not taken effect yet. */
-static inline bool fence_is_confirmed(const json_t *fence)
+static inline bool fence_has_pending_confirmation(const json_t *fence)
 {
 	return !strcmp(vcs_json_str(fence, "method"), "confirmed");
 }
@@ -147,8 +147,8 @@ void stall_refine_wait_cause(struct vcsctl *ctl, json_t *cluster);
 /* Returns how long the wait named by "waiting_for" in @cluster has lasted, or -1 if unknown. */
 int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
 /* Write @cause to @text, with the name of a node in place of its ID. Returns @text. */
-const char *stall_cause_label(struct vcsctl *ctl, const char *cluster, const char *cause,
-			      char text[STALL_TEXT_MAX]);
+const char *format_stall_cause(struct vcsctl *ctl, const char *cluster, const char *cause,
+			       char text[STALL_TEXT_MAX]);
 /*
  * Write @cause, how long the wait has lasted (omitted if negative) and an explanation to @text.
  * Returns @text.

@@ -404,7 +404,7 @@ static void append_fence_progress(const struct summary *s, char *text, const jso
 {
 	uint32_t actor = vcs_json_int(fence, "actor");
 
-	if (fence_is_confirmed(fence))
+	if (fence_has_pending_confirmation(fence))
 		text_append(text, "; confirmed by an administrator");
 	else if (!actor)
 		text_append(text, "; no member can fence it");
@@ -434,7 +434,7 @@ static void print_pending_fences(const struct summary *s)
 		if (!fence_is_pending(fence) || (nr++ >= LINES_MAX && !s->verbose))
 			continue;
 		print_pending_fence(s, fence);
-		if (fence_is_confirmed(fence) || (outcome && !s->verbose))
+		if (fence_has_pending_confirmation(fence) || (outcome && !s->verbose))
 			continue;
 		outcome = vcsctl_last_fence_outcome(s->log, fence);
 		if (outcome)
@@ -629,7 +629,7 @@ static bool advise_on_pending_fence(const struct summary *s, bool only_prequorum
 
 	json_array_foreach(s->fences, i, fence) {
 		snprintf(cause, sizeof(cause), "fence:%" PRId64, vcs_json_int(fence, "nodeid"));
-		if (fence_is_pending(fence) && !fence_is_confirmed(fence) &&
+		if (fence_is_pending(fence) && !fence_has_pending_confirmation(fence) &&
 		    (!only_prequorum || vcs_json_true(fence, "prequorum")))
 			return advise_on_wait_cause(s, cause, text);
 	}
@@ -637,7 +637,7 @@ static bool advise_on_pending_fence(const struct summary *s, bool only_prequorum
 }
 
 /* If fences are pending and all of them have been confirmed, advise waiting and return true. */
-static bool advise_on_confirmed_fences(const struct summary *s, char *text)
+static bool advise_on_pending_confirmations(const struct summary *s, char *text)
 {
 	const json_t *fence;
 	size_t i, nr = 0;
@@ -645,7 +645,7 @@ static bool advise_on_confirmed_fences(const struct summary *s, char *text)
 	json_array_foreach(s->fences, i, fence) {
 		if (!fence_is_pending(fence))
 			continue;
-		if (!fence_is_confirmed(fence))
+		if (!fence_has_pending_confirmation(fence))
 			return false;
 		nr++;
 	}
@@ -795,7 +795,7 @@ static void advise_next_step(const struct summary *s, char *text)
 	const char *cause = vcs_json_str(s->cluster, "waiting_for");
 	const json_t *c = s->cluster;
 
-	if (advise_rejoin(s, text) || advise_on_confirmed_fences(s, text))
+	if (advise_rejoin(s, text) || advise_on_pending_confirmations(s, text))
 		return;
 	if (cluster_in_state(c, "joining") &&
 	    (advise_on_unreachable_nodes(s, text) || advise_on_pingable_nodes(s, text)))
