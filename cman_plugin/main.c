@@ -389,7 +389,7 @@ static int join_fail_with_engine_error(struct vcs_cluster *cluster,
 				 opts->port);
 	case -EBUSY:
 		return join_fail(cluster, err,
-				 "this node still uses the cluster in another network namespace; unmount its filesystems in that namespace");
+				 "this node is still using the cluster in another network namespace; unmount its filesystems in that namespace");
 	case -EADDRNOTAVAIL:
 		return join_fail(cluster, err,
 				 "bind= is not an address of this host; correct it or remove the option");

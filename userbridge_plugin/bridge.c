@@ -375,7 +375,7 @@ static int bridge_set_local_nodeid_unknown(struct vcs_cluster *cluster)
 
 	if (err)
 		vcs_join_failed(cluster, err,
-				"this host still uses the cluster in another network namespace; unmount the filesystems in that namespace");
+				"this host is still using the cluster in another network namespace; unmount the filesystems in that namespace");
 	return err;
 }
 

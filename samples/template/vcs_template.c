@@ -95,7 +95,7 @@ static int template_join(struct vcs_cluster *cluster, const struct vcs_join_args
 	err = vcs_set_local_node(cluster, nodeid);
 	if (err) {
 		vcs_join_failed(cluster, err,
-				"this node still uses the cluster in another network namespace");
+				"this node is still using the cluster in another network namespace");
 		return err;
 	}
 	t = kzalloc(sizeof(*t), GFP_KERNEL);

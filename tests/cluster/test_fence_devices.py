@@ -194,7 +194,7 @@ def test_failed_device_is_trusted_again_after_passing_a_test_from_another_host(l
     first.run('cp /usr/sbin/fence_lab /tmp; mount --bind /tmp/agent /usr/sbin/fence_lab')
     since = lab.cursor()
     status, output = first.try_run('exec vcsctl fence test lab 3 --yes', 300)
-    assert status and 'still responds' in output
+    assert status and 'still responding' in output
     lab.wait_for(f'node 3: .*{DISTRUSTED}', 2, 'fenced', since, timeout=70)
 
     first.run('umount -l /usr/sbin/fence_lab')

@@ -494,7 +494,7 @@ def test_healthy_member_named_by_mistake_is_neither_fenced_nor_removed(lab):
     first = configuration.start_cluster(lab)[1]
     lab.power.set_mode('unexpected')
     first.vcsctl_must_fail('node remove lab node3 --powered-off --yes',
-                           'it is a member and sends heartbeats')
+                           'it is a member and is sending heartbeats')
     first.vcsctl_must_fail('fence confirm lab 3 --yes', 'there is nothing to confirm')
     first.vcsctl_must_fail('node remove lab node3', 'node3 (ID 3) is an active member')
     assert [node['votes'] for node in first.view()] == [1, 1, 1]

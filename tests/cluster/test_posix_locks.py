@@ -116,7 +116,7 @@ def test_holders_and_waiters_are_tracked_and_listed(lab):
     check_inode_lock_wait_is_listed(lab, filesystem)
     assert 'No process is waiting' in lab.hosts[1].run('exec vcsctl lock list')
     cluster[1].dlmd.kill(signal.SIGSTOP)
-    assert 'vcs-dlmd does not respond' in lab.hosts[1].run('exec vcsctl lock list')
+    assert 'vcs-dlmd is not responding' in lab.hosts[1].run('exec vcsctl lock list')
     cluster[1].dlmd.kill(signal.SIGCONT)
     filesystem.finish()
 

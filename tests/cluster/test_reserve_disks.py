@@ -99,7 +99,7 @@ def test_disk_list_change_is_rolled_back_if_a_member_cannot_apply_it(lab):
     first, second = ((cluster.san.wwid(disk), 'active') for disk in (1, 2))
     lab.hosts[2].run(f"dmsetup create volume --noudevsync --table '0 8 linear {DISK_2} 0'")
     assert 'is in use on this node' in lab.hosts[2].run(f'! vcsctl disk remove {DISK_2} 2>&1')
-    assert '2 still uses' in host.run(f'! vcsctl disk remove {DISK_2} 2>&1', 70)
+    assert '2 is still using' in host.run(f'! vcsctl disk remove {DISK_2} 2>&1', 70)
     assert listed_disks(lab.hosts[3]) == [first, second]
     assert len(cluster.san.keys(2)) == 6
 

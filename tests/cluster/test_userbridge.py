@@ -123,7 +123,7 @@ def test_one_node_cluster_survives_a_restart_of_its_daemon(lab):
     host.run('ip netns del other')
     for provider in 'userbridge', 'cman -o nodeid=1,auth=none,peers=1@10.77.0.1':
         node.vcsctl_must_fail(f'cluster join alpha -p {provider}',
-                              'uses the cluster in another network namespace')
+                              'using the cluster in another network namespace')
     node.wait_commits(20)
     node.unmount()
     daemon.kill(signal.SIGTERM)

@@ -119,7 +119,7 @@ def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
     filesystem.unmount(2)
     gfs2.start_dlmd(cluster, WITNESS)
     filesystem.mount(WITNESS)
-    cluster[1].vcsctl_must_fail('check', 'is a witness, but takes part in the group dlm')
+    cluster[1].vcsctl_must_fail('check', 'is a witness, but is a member of group dlm')
     cluster[1].vcsctl_must_fail('node set lab node3 fence', 'node3 cannot become a witness')
 
     filesystem.write_on_all([WITNESS])

@@ -72,7 +72,8 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	if (!nodelist_decode(config, file, len, node->grace_ms))
 		return fail_join_on_file_error(node, -EINVAL, "file is corrupt");
 	if (cman_node_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
-		return fail_join_on_file_error(node, -EINVAL, "the local node ID is not listed");
+		return fail_join_on_file_error(node, -EINVAL,
+					       "the local node ID is not in the nodelist");
 	node_init_state_machine(node, config);
 	/*
 	 * The last write of the nodelist file may not have reached the disk, so do not claim that

@@ -148,7 +148,7 @@ static void *heartbeat_thread(void *arg)
 				  "cannot open the disk for writing";
 		if (error && !error_logged)
 			log_text(LOG_WARNING,
-				 "%s: cannot write the disk heartbeat: %s; \"vcsctl fence confirm\" on other nodes may not detect that this node is running",
+				 "%s: cannot write the disk heartbeat: %s; \"vcsctl fence confirm\" on other nodes might not detect that this node is running",
 				 entry->ls_name, error);
 		error_logged |= !!error;
 	} while (heartbeat_sleep(entry, error ? RETRY_MS : INTERVAL_MS + random % INTERVAL_MS));

@@ -35,7 +35,7 @@ static bool is_rejected;	/* the group has rejected this node */
 
 static const char usage_text[] = "usage: vcs-guestd [-f] [-l LINK] [-s SCHEME] CLUSTER\n"
 "\n"
-"Keeps each listed guest running on one host of the cluster, and restarts it elsewhere\n"
+"Keeps each managed guest running on one host of the cluster, and restarts it elsewhere\n"
 "when that host fails. SIGTERM drains this host. SIGINT leaves the guests running; the\n"
 "host then reboots unless a new daemon starts within 30 seconds.\n"
 "\n"

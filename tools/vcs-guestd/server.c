@@ -289,7 +289,7 @@ void server_reply(struct node *node, int id, enum reply_code code, const char *t
 		send_reply_and_close(id,
 				     json_pack("{s:b, s:s}", "unknown", true, "error",
 					       node->has_list ?
-					       "no such guest is listed in the cluster" :
+					       "the cluster does not manage a guest of that name" :
 					       "vcs-guestd has not received the guest list yet"));
 }
 
@@ -346,7 +346,7 @@ static void start_add_guest_job(struct node *node, struct job_context ctx, const
 	else if (*node->libvirt)
 		send_error(ctx.client, node->libvirt);
 	else if (guest_lookup(&node->list, name))
-		send_error(ctx.client, "the guest is already listed in the cluster");
+		send_error(ctx.client, "the guest is already managed by the cluster");
 	else if (nr == GUESTS_MAX)
 		send_error(ctx.client, "the guest list is full");
 	else if (!workers_start_job(&ctx))
@@ -419,7 +419,7 @@ static void dispatch_client_request(struct node *node, struct job_context ctx,
 		send_error(client,
 			   "invalid guest name: use at most 63 bytes, no slash and no leading dot");
 	} else if (prefer && !host_lookup(&node->list, prefer)) {
-		send_error(client, "--prefer requires a node that runs vcs-guestd");
+		send_error(client, "--prefer requires a node that is running vcs-guestd");
 	} else if (!strcmp(command, "add")) {
 		start_add_guest_job(node, ctx, name, prefer);
 	} else if (!strcmp(command, "remove")) {

@@ -157,7 +157,7 @@ static void guest_list_print(struct vcsctl *ctl, const json_t *guest_list)
 	else if (vcs_json_true(guest_list, "ready"))
 		puts("no managed guests; add one with \"vcsctl guest add GUEST\"");
 	else
-		puts("guest list not loaded yet; vcs-guestd waits up to 30 s for other nodes");
+		puts("guest list not loaded yet; vcs-guestd is waiting up to 30 s for other nodes");
 	if (*vcs_json_str(guest_list, "load_error"))
 		puts(vcs_json_str(guest_list, "load_error"));
 	json_array_foreach(json_object_get(guest_list, "hosts"), i, host)

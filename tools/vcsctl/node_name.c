@@ -419,7 +419,7 @@ int prompt_to_confirm_node_name(struct vcsctl *ctl, const char *cluster, uint32_
 	input = vcsctl_prompt(prompt, line, sizeof(line));
 	if (!input)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "cancelled: the node was not %s, because the prompt got no input",
+				   "cancelled: end of file on standard input; the node was not %s",
 				   done);
 	if (strcmp(input, id) && !known_node_has_name(node, input))
 		return vcsctl_fail(VCSCTL_ERROR,

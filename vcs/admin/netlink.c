@@ -275,7 +275,7 @@ static int set_fence_confirm_error_extack(struct genl_info *info, int err)
 	case -EADDRINUSE:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
 				    err,
-				    "NODEID: still sends heartbeats, so it is not powered off; see GET_CLUSTER");
+				    "NODEID: still sending heartbeats, so it is not powered off; see GET_CLUSTER");
 	case -ENOENT:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
 				    err,

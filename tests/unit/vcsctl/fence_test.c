@@ -80,7 +80,7 @@ static void confirm_rejects_wrong_answer_to_prompt(void **state)
 	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "2\n"), VCSCTL_ERROR);
 	assert_output("not confirmed as fenced, because you typed \"2\" instead of 3");
 	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", ""), VCSCTL_ERROR);
-	assert_output("not confirmed as fenced, because the prompt got no input");
+	assert_output("end of file on standard input; the node was not confirmed as fenced");
 	assert_int_equal(confirmed, 0);
 }
 

@@ -294,7 +294,7 @@ static void guests_are_counted_by_state(void **state)
 {
 	summary.guest_errno = EAGAIN;
 	print_summary("{" MEMBER "'quorate': true}");
-	assert_output_has("guests       vcs-guestd does not respond\n");
+	assert_output_has("guests       vcs-guestd is not responding\n");
 	summary.guest_errno = EACCES;
 	print_summary("{" MEMBER "'quorate': true}");
 	assert_output_has("run as root");

@@ -33,7 +33,7 @@ static void check_fencing_covers_filesystem(struct check *check, const char *pat
 	if (file_read_devno(&device, path) &&
 	    !device_uses_only_cluster_disks(check->conf->cluster, device, reason))
 		check_report(check, CHECK_FAIL, "fencing",
-			     "fencing may not cover all disks of a mounted filesystem, so a fenced node might still write to it: %s",
+			     "fencing might not cover all disks of a mounted filesystem, so a fenced node might still write to it: %s",
 			     reason);
 }
 
@@ -155,11 +155,11 @@ static void check_witness(struct check *check, uint32_t nodeid)
 			     node_name_or_id(check, nodeid));
 	else if (*group)
 		check_report(check, CHECK_FAIL, label,
-			     "is a witness, but takes part in the group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
+			     "is a witness, but is a member of group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
 			     group, check->conf->cluster);
 	else if (err)
 		check_report(check, CHECK_WARN, label,
-			     "is a witness, but vcsctl cannot check whether it runs cluster services: %s; run \"vcsctl check\" again",
+			     "is a witness, but vcsctl cannot check whether it is running cluster services: %s; run \"vcsctl check\" again",
 			     strerror(-err));
 	else
 		check_report(check, CHECK_OK, label, "is a witness, and needs no fence device");

@@ -67,7 +67,7 @@ void check_guests(struct check *check)
 	/* Ignore ENOENT: the socket is missing only if vcs-guestd has not run since boot. */
 	if (!guest_list && errno != ENOENT)
 		check_report(check, CHECK_WARN, "guests",
-			     "vcs-guestd does not respond: %m; see \"systemctl status vcs-guestd@%s\"",
+			     "vcs-guestd is not responding: %m; see \"systemctl status vcs-guestd@%s\"",
 			     check->conf->cluster);
 	if (!strcmp(vcs_json_str(guest_list, "cluster"), check->conf->cluster)) {
 		guest_list_add_missing_hosts(check->ctl, guest_list);

@@ -120,7 +120,7 @@ static void report_absent_node(struct check *check, const struct peer_link *link
 	/* Before the cluster has formed, even a healthy node is not a member, so only warn. */
 	if (*port && !link->absence_reason && !vcs_json_int(check->cluster, "nr_members"))
 		check_report(check, CHECK_WARN, name,
-			     "%s is reachable; if the cluster service runs there but the node is still listed as missing in \"vcsctl status\", open UDP port %d on both nodes",
+			     "%s is reachable; if the cluster service is running there but the node is still listed as missing in \"vcsctl status\", open UDP port %d on both nodes",
 			     address, link->port);
 	else
 		check_report(check, CHECK_FAIL, name,

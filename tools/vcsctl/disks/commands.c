@@ -55,7 +55,7 @@ static int set_member_wait_reason(struct change *change, uint32_t nodeid, const 
 			 node, wwid);
 	else if (state == VCS_DISK_STATE_REMOVING)
 		snprintf(reason, size,
-			 "%s still uses %s, or has not been unfenced yet; unmount the disk and deactivate its logical volumes on that node",
+			 "%s is still using %s, or has not been unfenced yet; unmount the disk and deactivate its logical volumes on that node",
 			 node, wwid);
 	else
 		snprintf(reason, size,

@@ -221,7 +221,7 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 	if (ctl->json)
 		printf("{}\n");
 	else
-		printf("%s: %s is marked as powered off; the cluster no longer waits for it\n",
+		printf("%s: %s is marked as powered off; the cluster is no longer waiting for it\n",
 		       cluster, label);
 	return VCSCTL_OK;
 }

@@ -249,7 +249,7 @@ static int verify_power_fence(struct fence_test *test)
 		}
 	}
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "FAILED: %s still responds to ping after being fenced: its fence device in %s controls another host, or no host at all. Correct the file on every node immediately",
+			   "FAILED: %s is still responding to ping after being fenced: its fence device in %s controls another host, or no host at all. Correct the file on every node immediately",
 			   test->label, FENCE_CONF);
 }
 

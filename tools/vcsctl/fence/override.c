@@ -176,7 +176,7 @@ static int check_nodes_are_not_live_members(const struct override *override)
 						       "Specify only nodes that are powered off; see \"vcsctl status\"");
 		if (snapshot_node_is_live_peer(&override->snapshot, node->nodeid))
 			return fail_node_still_running(override, node,
-						       "it is a member and sends heartbeats",
+						       "it is a member and is sending heartbeats",
 						       "Specify only nodes that are powered off; see \"vcsctl node list\"");
 	}
 	return VCSCTL_OK;
@@ -549,7 +549,7 @@ static int check_remote_mounts_have_visible_disks(const struct override *overrid
 		if (name && !snapshot_node_is_live_peer(snapshot, nodeid) &&
 		    strcmp(vcs_json_str(member, "group_phase"), "left"))
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "refused: %s has mounted GFS2 filesystem %s:%s, whose disk is not active on this host, so vcsctl cannot check whether that node still writes to it. "
+					   "refused: %s has mounted GFS2 filesystem %s:%s, whose disk is not active on this host, so vcsctl cannot check whether that node is still writing to it. "
 					   UNAVAILABLE_DISK_REMEDY,
 					   override_get_node_label(override, nodeid),
 					   override->conf.cluster, name);

@@ -218,7 +218,7 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 
 	if (vcsctl_is_quorate(change->ctl, cluster))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is quorate, so nothing needs to be forced; if it waits for a fence, see \"vcsctl fence confirm -h\"",
+				   "%s is already quorate, so there is no need to force quorum; if it is waiting for a node to be fenced, see \"vcsctl fence confirm -h\"",
 				   cluster);
 	if (change->nodelist.two_node)
 		return vcsctl_fail(VCSCTL_ERROR,

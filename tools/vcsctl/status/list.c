@@ -153,7 +153,7 @@ static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_listener_list = {
 	.name = "listener list",
 	.args = "[CLUSTER]",
-	.summary = "list the services using the cluster and what they wait for",
+	.summary = "list the services using the cluster and their wait causes",
 	.run = listener_list_main,
 };
 

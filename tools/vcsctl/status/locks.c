@@ -348,7 +348,7 @@ static void locks_collect_posix(const struct locks *locks)
 	while (fgets(line, sizeof(line), reply) && strchr(line, '\n'))
 		posix_parse_line(locks->all, line);
 	if (ferror(reply))
-		fputs("vcsctl: cannot list POSIX locks: vcs-dlmd does not respond\n", stderr);
+		fputs("vcsctl: cannot list POSIX locks: vcs-dlmd is not responding\n", stderr);
 	fclose(reply);
 }
 

@@ -72,7 +72,7 @@ static const struct explanation {
 	  "wait; if this persists, check the storage paths of {node}", true },
 	{ "no-replay:",
 	  "vcs-dlmd on {node} cannot replay a failed node's journal, and leaving the replay to GFS2 could skip that journal",
-	  "fix the error that vcs-dlmd logs on {node}; the daemon keeps retrying. If you cannot fix it, run \"vcsctl fence node\" for every node that has the filesystem mounted, except one with a read-write mount. If recovery still waits, fence that node too, so that the next mount replays the journal",
+	  "fix the error that vcs-dlmd logs on {node}; the daemon keeps retrying. If you cannot fix it, run \"vcsctl fence node\" for every node that has the filesystem mounted, except one with a read-write mount. If recovery is still waiting, fence that node too, so that the next mount replays the journal",
 	  true },
 	{ "departure:",
 	  "this node cannot mount until {node} has finished the DLM recovery that followed this node's last failure or unmount",

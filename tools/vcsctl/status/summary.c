@@ -550,7 +550,7 @@ static void print_guests(const struct summary *s)
 
 	if (s->guest_errno)
 		print_field(s, "guests", "%s", s->guest_errno == EACCES ?
-			    "run as root to see the guests" : "vcs-guestd does not respond");
+			    "run as root to see the guests" : "vcs-guestd is not responding");
 	if (!s->guest_list)
 		return;
 	print_guest_counts(s, guests);
