@@ -174,7 +174,7 @@ int cman_engine_confirm_powered_off(struct cman_engine *engine, u32 nodeid)
 /*
  * Request a nodelist change. Calls must be serialized. Returns the same values as
  * vcs_nodelist_ops.set.
- * @force: change the nodelist even without a majority
+ * @force: if true, change the nodelist even without a majority
  */
 int cman_engine_request_reconfig(struct cman_engine *engine, const struct vcs_nodelist *nodelist,
 				 bool force)
@@ -432,8 +432,8 @@ static enum cman_mismatch classify_config_mismatch(const struct cman_engine *eng
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
 			return CMAN_MISMATCH_REMOVED;
 		/*
-		 * Report no key mismatch just after a key rotation, because the sender may not have
-		 * switched to the new key yet.
+		 * Report no key mismatch just after a key rotation, because the sender might not
+		 * have switched to the new key yet.
 		 */
 		return cman_now_ms() < READ_ONCE(engine->keys.quiet_until_ms) ?
 		       CMAN_MISMATCH_NONE : CMAN_MISMATCH_KEY;

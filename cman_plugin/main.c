@@ -454,7 +454,7 @@ static int cman_op_join(struct vcs_cluster *cluster,
 	err = cman_join_opts_parse(opts, args, reason, sizeof(reason));
 	if (err == -EINVAL)
 		join_fail(cluster, err, "%s", reason);
-	/* Nonces need good random numbers, and early in boot the RNG may not be seeded yet. */
+	/* Nonces need good random numbers, and early in boot the RNG might not be seeded yet. */
 	if (!err)
 		err = wait_for_random_bytes();
 	if (!err)

@@ -67,7 +67,7 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr[0]);
 		/*
 		 * While the local node is a member, do not change its address, because the peers
-		 * still send to the old address.
+		 * are still sending to the old address.
 		 */
 		if (!cman_addr_equal(&conf_addr, &remote->links[0].addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
@@ -181,8 +181,9 @@ static bool link0_uses_addr_family(const struct cman_engine *engine, sa_family_t
  * - the link 0 address has a port, and its family was in use on link 0 when this node joined;
  * - this node has a socket for the family of each address;
  * - with bind=, only link 0 has an address.
- * @is_local: the addresses are this node's own. For a remote node, only link 0 is checked, because
- *            a remote node may have links that this node lacks.
+ *
+ * If @is_local is true, the addresses are this node's own. Otherwise, only link 0 is checked,
+ * because a remote node may have links that this node lacks.
  */
 static bool addrs_are_usable(const struct cman_engine *engine, const union cman_addr *addrs,
 			     bool is_local)

@@ -216,8 +216,8 @@ void cman_tx_flush(struct cman_engine *engine)
 
 /*
  * Allocate a packet and give it the next sequence number. The caller appends the message.
- * @heartbeat: the packet may use the memory reserves and the whole transmit queue. Other packets
- *             are limited to half of the queue.
+ * If @heartbeat is true, the packet may use the memory reserves and the whole transmit queue. Other
+ * packets are limited to half of the queue.
  */
 static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 					 bool heartbeat)

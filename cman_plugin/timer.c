@@ -52,7 +52,7 @@ struct cman_cpu_timer {
 	u64 fast_until_ns;
 	/* The task that the timer interrupted. The pointer is only compared, never dereferenced. */
 	struct task_struct *interrupted;
-	/* How often the tasklet has run in a task other than @interrupted. */
+	/* Number of times that the tasklet has run in a task other than @interrupted. */
 	u32 deferred;
 };
 

@@ -12,7 +12,7 @@
  * struct vcs_nodelist - a nodelist that can be changed while the cluster is running
  * @config_version: version of the nodelist. The initial, hand-written nodelist has version 0. The
  *                  version is odd while a change is in progress.
- * @two_node: either of two nodes may continue alone after fencing the other
+ * @two_node: true if either of two nodes may continue alone after fencing the other
  * @fence_delay_ms: with @two_node, the fence delay that lets the node with the lower ID win a fence
  *                  race. If this is 0, the delay from the join options applies.
  * @failure_timeout_ms: how long a node's heartbeats may be absent before the node is considered

@@ -106,7 +106,7 @@ void reserve_update_disks(struct vcs_unfence *unfence)
 
 /*
  * Unlink the context and remove its disks. The caller must drop the list's reference.
- * @unregister: also remove this node's key from the disks
+ * @unregister: if true, also remove this node's key from the disks
  */
 static void reserve_ctx_unlink_locked(struct reserve_ctx *ctx, bool unregister)
 {

@@ -913,7 +913,7 @@ static int check_sender_and_touch_owner(struct ub_bridge *bridge, struct sk_buff
 /*
  * Check that the sender owns the cluster, then call @run.
  * @required: mask of UB_A() bits for the attributes that the command requires
- * @before_resume: allow the command even while the cluster is suspended or leaving
+ * @before_resume: if true, allow the command even while the cluster is suspended or leaving
  */
 static int check_owner_and_run_cmd(struct sk_buff *skb, struct genl_info *info, u64 required,
 				   bool before_resume,

@@ -241,8 +241,8 @@ static void lockspace_save_membership_locked(struct lockspace *ls, const struct 
 
 /*
  * Tell all joining members to fail their join, because the local DLM cannot use the address of a
- * joining member. That member may not detect the problem itself, because it may know this node by a
- * different address than the local DLM uses.
+ * joining member. That member might not detect the problem itself, because it may know this node by
+ * a different address than the local DLM uses.
  */
 static void lockspace_refuse_new_members_locked(struct lockspace *ls)
 {

@@ -37,8 +37,8 @@ enum request_state {
 };
 
 /*
- * A request of the local node. The request is freed by the task that waits for it. If no task is
- * waiting, @fl is NULL and the request is freed on completion.
+ * A request of the local node. The request is freed by the task that is waiting for it. If no task
+ * is waiting, @fl is NULL and the request is freed on completion.
  */
 struct plock_request {
 	struct list_head node;
@@ -469,7 +469,7 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 	request = request_submit_locked(plocks, type, &lock);
 	/*
 	 * If close() caused this unlock, do not wait until the unlock is delivered: the task may be
-	 * exiting, and an exiting task cannot be killed while it waits.
+	 * exiting, and an exiting task cannot be killed while it is waiting.
 	 */
 	if (FL_FIELD(fl, flags) & FL_CLOSE) {
 		mutex_unlock(&plocks->lock);

@@ -410,8 +410,8 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 	}
 	if (!may_challenge_joiners(sm)) {
 		/*
-		 * This node may not admit joiners now, so invalidate the joiner's challenge
-		 * response.
+		 * This node is not allowed to admit joiners now, so invalidate the joiner's
+		 * challenge response.
 		 */
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;

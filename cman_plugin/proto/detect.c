@@ -548,7 +548,7 @@ static void update_grace_period(struct cman_sm *sm)
 
 /*
  * Return the members that are in a grace period according to this node or any reachable member. The
- * local state alone is not enough, because this node may not have noticed the outage.
+ * local state alone is not enough, because this node might not have noticed the outage.
  */
 static cman_set members_in_grace_cluster_wide(const struct cman_sm *sm)
 {

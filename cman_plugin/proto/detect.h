@@ -31,7 +31,7 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 /* Record a HELLO from a node that has the cluster key but is not in our nodelist. */
 void cman_detect_add_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /*
- * Handle a HELLO from a node that was deleted from the nodelist but still runs with an older
+ * Handle a HELLO from a node that was deleted from the nodelist but is still running with an older
  * nodelist.
  */
 void cman_detect_recv_deleted_node_hello(struct cman_sm *sm, u32 nodeid, enum cman_role role);
@@ -49,7 +49,10 @@ void cman_detect_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
 /* Restart the heartbeat timeout of every member of the new view. */
 void cman_detect_view_changed(struct cman_sm *sm);
-/* Update the peer state for a new nodelist. @renumbered: indexes whose node has changed. */
+/*
+ * Update the peer state for a new nodelist. @renumbered is the set of indexes that now refer to a
+ * different node.
+ */
 void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered);
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm);
 

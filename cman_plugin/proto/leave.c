@@ -103,9 +103,9 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
 	if (quorate != sm->quorate.is_quorate)
 		return quorate;
 	/*
-	 * A node that runs an older release reports no votes in its HELLO, and never leaves its
-	 * cluster because of a conflict. If both clusters are quorate, this node must therefore be
-	 * the one to leave.
+	 * A node that is running an older release reports no votes in its HELLO, and never leaves
+	 * its cluster because of a conflict. If both clusters are quorate, this node must therefore
+	 * be the one to leave.
 	 */
 	if (quorate && !msg->votes)
 		return true;

@@ -81,8 +81,9 @@ struct cman_node {
  * @origin: digest of the initial nodelist (version 0) that this one derives from; 0 in version 0
  * @base_version: while any node is outdated, the version of the base nodelist, which is the last
  *	one without outdated nodes; otherwise 0
- * @two_node: a node may continue alone after fencing its peer. Version 0 uses the join option.
- * @forced: the administrator installed this nodelist without a majority's agreement
+ * @two_node: true if a node may continue alone after fencing its peer. Version 0 uses the join
+ *            option.
+ * @forced: true if the administrator installed this nodelist without a majority's agreement
  * @nr_keys: 0: use the key given at join; 1: use @keys[0]; 2: also accept @keys[1]
  * @user_data_len: length of @user_data
  * @fence_delay_ms: with @two_node, the fence delay measured by a fence test; 0 to use the option
@@ -174,7 +175,8 @@ u32 cman_tie_breaker(const struct cman_nodelist *nodes);
 /*
  * Return true if @set has more than half of the votes. In a joint nodelist, @set needs a majority
  * of both the old and the new votes, and each count has its own tie-breaker node (safety.rst, T1).
- * @tie_breaker: exactly half of the votes is enough if @set includes the tie-breaker node
+ * @tie_breaker: if true, exactly half of the votes is enough when @set includes the tie-breaker
+ *               node
  *
  * Any two majorities intersect, even if only one was counted with @tie_breaker (safety.rst, P2).
  */

@@ -320,10 +320,10 @@ void cman_recover_extend_timeouts(struct cman_sm *sm, u32 late_ms)
 }
 
 /*
- * A member that still sends messages is no longer considered fenced. The administrator may have
- * confirmed the fence by mistake, or a storage-fenced node may be about to register its reservation
- * key again. However, keep the member in recover.fenced if it is already excluded from voting
- * (cman_fenced_or_restarted_members()).
+ * A member that is still sending messages is no longer considered fenced. The administrator may
+ * have confirmed the fence by mistake, or a storage-fenced node may be about to register its
+ * reservation key again. However, keep the member in recover.fenced if it is already excluded from
+ * voting (cman_fenced_or_restarted_members()).
  */
 void cman_recover_clear_fenced_flag(struct cman_sm *sm, u32 index)
 {

@@ -109,8 +109,8 @@ struct cman_joiner {
 	u32 nr_responses;	/* response count that the joiner reported in its last JOIN */
 	bool bound;		/* the joiner's latest response went to this coordinator */
 	/*
-	 * How often the joiner has switched to another coordinator. A higher count lengthens the
-	 * delay before the next challenge.
+	 * Number of times that the joiner has switched to another coordinator. A higher count
+	 * lengthens the delay before the next challenge.
 	 */
 	u32 lost;
 	u64 wait_ms;		/* earliest time for the next challenge */
@@ -306,7 +306,7 @@ struct cman_sm {
 	u32 last_progress_age_ms;
 	/* the part of @last_progress_age_ms during which the whole host was paused */
 	u32 paused_ms;
-	/* How long the host has not run any process, not counting @paused_ms. */
+	/* Time for which the host has run no process, excluding @paused_ms. */
 	u64 progress_age_ms;
 	u64 cookie;			/* last ID issued for a fence request or join query */
 	u64 learn_request_ms;		/* when this node last requested missed decisions */

@@ -40,16 +40,18 @@
  * @formation_wait_ms: how long to look for an existing cluster while some nodes are absent; at
  *                     least @heartbeat_ms * @dead_threshold
  * @join_wait_ms: how long a majority waits for absent nodes before it forms a cluster
- * @two_node: two nodes with one vote each; a node is quorate alone once it has fenced its peer
- * @tie_breaker: half of the votes is a majority if it includes the tie-breaker node's vote
+ * @two_node: true for two nodes with one vote each; a node is quorate alone once it has fenced its
+ *            peer
+ * @tie_breaker: if true, half of the votes is a majority when it includes the tie-breaker's vote
  * @wait_for_all: form a cluster only when all configured nodes are present
- * @reboot_fences: the storage discards the queued I/O of a host that has rebooted
+ * @reboot_fences: true if the storage discards the queued I/O of a host that has rebooted
  * @hold_ms: if nonzero, extends the heartbeat timeout. Intended for a daemon that may restart, on a
  *           transport that reports failures itself with CMAN_EV_LOST.
  * @single_decision: make at most one decision per event, so that each can be checkpointed
- * @discard_on_view_change: a new view discards undelivered messages; the caller resubmits them
- * @early_delivery: an acceptor delivers a batch without waiting for a DECIDE if the acceptor and
- *                  the proposer together are a majority
+ * @discard_on_view_change: if true, a new view discards undelivered messages; the caller resubmits
+ *                          them
+ * @early_delivery: if true, an acceptor delivers a batch without waiting for a DECIDE if the
+ *                  acceptor and the proposer together are a majority
  * @always_send_decide: send each decision even to acceptors that can deliver early, in the next
  *                      ACCEPT or in a DECIDE. Intended for lossy transports.
  * @large_batches: allow batches of three times the normal size while no member lags. Intended for
@@ -123,10 +125,11 @@ enum cman_event_type {
 /*
  * struct cman_event - an input to the state machine
  * @type: selects the member of the union
- * @busy: the caller's queue of ordered actions is full
- * @more_events: another event is pending, so defer new proposals. The caller must follow up with an
- *               event that has this flag clear, for example a CMAN_EV_LOST with no nodes.
- * @link_unstable: the transport suspects that this node is isolated, or peers are just
+ * @busy: true if the caller's queue of ordered actions is full
+ * @more_events: if true, another event is pending, so defer new proposals. The caller must follow
+ *               up with an event that has this flag clear, for example a CMAN_EV_LOST with no
+ *               nodes.
+ * @link_unstable: true if the transport suspects that this node is isolated, or peers are just
  *                 reconnecting; do not remove or fence any node
  * @now_ms: monotonic time
  * @random: unpredictable random bits, fresh for every event
@@ -425,7 +428,7 @@ enum cman_drop {
 /**
  * struct cman_actions - the result of one event
  * @nr: number of actions in @list
- * @overflow: an action did not fit, which is a bug
+ * @overflow: true if an action did not fit, which is a bug
  * @drop: result of CMAN_EV_PACKET
  * @result: 0, or an error that depends on the event.
  *	SUBMIT: -EAGAIN (retry after CMAN_ACT_SUBMIT_READY), -ENOTCONN or -EMSGSIZE.

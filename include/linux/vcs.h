@@ -104,9 +104,9 @@ struct vcs_recovery_id {
  * @slot: a number that is unique in the group, for example to select a journal. The slot does not
  *        change while the member is in the group, and is reused only after a recovery that reported
  *        the member's departure has finished. A new member gets the lowest unused number, from 0.
- * @joined: the member is new since the last finished recovery, and has no group state yet
- * @withdrawn: the member departed by calling vcs_listener_withdraw(), so its node may still be
- *             running
+ * @joined: true if the member is new since the last finished recovery, and has no group state yet
+ * @withdrawn: true if the member departed by calling vcs_listener_withdraw(), so its node may still
+ *             be running
  * @hostname: the node's host name without the domain, for log messages; empty if the local node has
  *            not received the name yet
  * @addr: the node's cluster address, as in &struct vcs_member; AF_UNSPEC for a departed member
@@ -126,10 +126,10 @@ struct vcs_group_member {
  * struct vcs_change - the membership change passed to start()
  * @id: identifies this recovery to vcs_listener_done() and vcs_listener_send()
  * @uuid: cluster UUID. A consumer that sends its own packets can tag them with @uuid and @id.
- * @first: no recovery has finished since the group was created. The previous users of the shared
- *         resource are unknown, so recover everything, as after a power failure of all nodes. No
- *         node outside @members can still write to the resource. (A group is destroyed with its
- *         last member, and the next listener with that name creates it again.)
+ * @first: true if no recovery has finished since the group was created. The previous users of the
+ *         shared resource are unknown, so recover everything, as after a power failure of all
+ *         nodes. No node outside @members can still write to the resource. (A group is destroyed
+ *         with its last member, and the next listener with that name creates it again.)
  * @members: the group's members, sorted by node ID
  * @local: the local node's entry in @members
  * @left: members that unregistered cleanly and left nothing to recover
@@ -214,9 +214,9 @@ struct vcs_listener_ops {
  *         same node have recovered. A VCS_LEVEL_OBSERVER listener belongs to no group, and neither
  *         waits for nor delays a recovery. All other listeners are stateful: they hold state that
  *         the surviving members must recover.
- * @storage_fence_ok: the members share nothing but storage, so storage fencing of a failed member
- *                    is sufficient. All members must use the same value. By default, power fencing
- *                    is required.
+ * @storage_fence_ok: true if the members share nothing but storage, so storage fencing of a failed
+ *                    member is sufficient. All members must use the same value. By default, power
+ *                    fencing is required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
  *              writeback from their caches. With this flag, the listener is rejected if the cluster
  *              was joined with on_eviction=stop, by a process without permission to reboot the
@@ -277,10 +277,10 @@ int __must_check vcs_register_listener(struct vcs_listener *listener);
  * caller.
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes, and do not call
- * from another listener's callback. While this function runs, only the listener's own callbacks may
- * use @listener. Therefore, if a callback can unregister the listener, no other thread may use
- * @listener at all. The module's exit function is an exception, because no callback runs while the
- * module is being unloaded.
+ * from another listener's callback. While this function is running, only the listener's own
+ * callbacks may use @listener. Therefore, if a callback can unregister the listener, no other
+ * thread may use @listener at all. The module's exit function is an exception, because no callback
+ * runs while the module is being unloaded.
  */
 void vcs_unregister_listener(struct vcs_listener *listener);
 

@@ -20,7 +20,7 @@
  * @id: request ID, unique since vcs.ko was loaded
  * @timeout_ms: time limit for the attempt, after which the core records the result
  *              VCS_FENCE_UNKNOWN. begin() may reduce this value.
- * @need_power_off: storage fencing is not sufficient; the target must be powered off
+ * @need_power_off: if true, storage fencing is not sufficient; the target must be powered off
  * @delay_ms: how long the method must wait before fencing, so that the target survives if it and
  *            this node try to fence each other. Do not wait if the target is already off. Always 0
  *            for methods without handles_delay.
@@ -54,7 +54,7 @@ struct vcs_fence_request {
  * @detection_ms: how long the provider takes to detect a node failure, or 0 if that is unknown.
  *                After another node fails, vcs_fence_renew_lease() may be unable to renew the lease
  *                for this long.
- * @may_reboot: the cluster was joined with permission to reboot this node on eviction
+ * @may_reboot: true if the cluster was joined with permission to reboot this node on eviction
  * @data: private to the method
  *
  * The core owns this structure, which is valid from unfence() until unfence_end() returns.
@@ -108,7 +108,8 @@ enum vcs_unfence_end {
  * @resolves_race: Set if, when two nodes fence each other with this method, at most one succeeds,
  *                 and the loser can no longer fence the winner with this method. In a two-node
  *                 cluster, the winner therefore need not wait until the loser is powered off.
- * @handles_delay: the method applies the request's delay_ms; otherwise the core delays @begin
+ * @handles_delay: if true, the method applies the request's delay_ms; otherwise the core delays
+ *                 @begin
  * @registration: private to the core
  *
  * All ops are called in process context.

@@ -409,8 +409,8 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  * vcs_may_join() - check whether a node may be proposed as a member
  * @cluster: the provider's cluster
  * @nodeid: node ID of the joining node
- * @prev_fenced: the provider has proved that no earlier incarnation of the node can do I/O, and
- *               will set VCS_MEMBER_PREV_FENCED (see "Rejoining nodes" in api/provider.rst)
+ * @prev_fenced: true if the provider has proved that no earlier incarnation of the node can do I/O,
+ *               and will set VCS_MEMBER_PREV_FENCED (see "Rejoining nodes" in api/provider.rst)
  *
  * The result can become stale: until the new view is installed, a member may still begin to fence
  * the joining node. Call this function again if a message is delivered, or quorum is reported,

@@ -28,7 +28,7 @@
 #define ABORT_MS	1000
 /*
  * At most this many agents that survived SIGKILL are abandoned. The number is limited because each
- * of them still uses memory.
+ * of them is still using memory.
  */
 #define ABANDONED_MAX	16
 

@@ -91,7 +91,7 @@ struct vcs_bridge;
  * @joined_generation: generation in which this incarnation joined
  * @nodeid: node ID
  * @votes: votes of the node
- * @prev_fenced: no earlier incarnation of this node can still do I/O
+ * @prev_fenced: true if no earlier incarnation of this node can still do I/O
  * @addr: the node's cluster address; zeroed if unknown
  */
 struct vcs_bridge_member {
@@ -148,8 +148,8 @@ struct vcs_bridge_view {
  * @prev_incarnations: up to two earlier incarnations of this node since boot
  * @machine_id: identifies the host; all zeroes if unknown
  * @grace_ms: time for which a suspended cluster keeps quorum
- * @drained: the listeners of this node's earlier incarnations have stopped all I/O
- * @suspended: the cluster is suspended; call vcs_bridge_resume()
+ * @drained: true if the listeners of this node's earlier incarnations have stopped all I/O
+ * @suspended: if true, the cluster is suspended; call vcs_bridge_resume()
  * @view: the current view; its generation is 0 if there is none yet
  * @position: position in the agreed order of the last delivered message
  * @state: daemon state saved by vcs_bridge_store(), or NULL
@@ -215,7 +215,7 @@ struct vcs_bridge_fenced {
  * @deadline_ms: keepalive timeout of the owning daemon
  * @grace_ms: time for which a suspended cluster keeps quorum
  * @pending: number of unanswered requests
- * @suspended: the cluster is suspended
+ * @suspended: true if the cluster is suspended
  */
 struct vcs_bridge_info {
 	uint64_t generation;
@@ -446,7 +446,8 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
  * vcs_bridge_may_join() - check whether a node may be proposed as a member
  * @bridge: bridge handle
  * @nodeid: the joining node
- * @prev_fenced: the daemon guarantees that no earlier incarnation of the node can still do I/O
+ * @prev_fenced: true if the daemon guarantees that no earlier incarnation of the node can still do
+ *               I/O
  *
  * Return: 0, or -EBUSY if a fence of the node is or may be pending (retry later).
  */
@@ -812,7 +813,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
  * @nodeid: ID of the target node
  * @timeout_ms: time left to report the result
  * @delay_ms: time to wait before fencing, which lets the target win a fence race
- * @need_power_off: storage fencing is not sufficient
+ * @need_power_off: true if storage fencing is not sufficient
  * @cluster: cluster name
  * @reason: why the node must be fenced
  */
@@ -873,7 +874,8 @@ int vcs_client_fence_attempt_failed(struct vcs_client *client,
  * @client: the handle that accepted the request
  * @accepted: as returned by vcs_client_fence_accept()
  * @result: VCS_FENCE_SUCCESS only if the node has certainly stopped, for example because it is
- *          powered off; VCS_FENCE_STORAGE if it has certainly lost storage access but may still run
+ *          powered off; VCS_FENCE_STORAGE if it has certainly lost storage access but may still be
+ *          running
  * @text: human-readable details, truncated to VCS_TEXT_MAX bytes; or NULL
  *
  * Call this even for a cancelled request, so that the cluster log records what the agent did.
@@ -976,8 +978,9 @@ struct vcs_recovery_id {
  * @slot: a number that is unique in the group. It does not change while the member is in the group,
  *        and it is reused only after a recovery that reported the member's departure has finished.
  *        A new member gets the lowest unused number, from 0.
- * @joined: the member is new since the last finished recovery, and has no group state yet
- * @withdrawn: the member has departed with vcs_listener_withdraw(); its node may still be running
+ * @joined: true if the member is new since the last finished recovery, and has no group state yet
+ * @withdrawn: true if the member has departed with vcs_listener_withdraw(); its node may still be
+ *             running
  * @hostname: the node's host name without the domain, for log messages; empty if unknown
  * @addr: cluster address with port 0; zeroed if unknown
  */
@@ -995,7 +998,8 @@ struct vcs_group_member {
 /**
  * struct vcs_change - the membership change passed to start()
  * @id: identifies this recovery to vcs_listener_done() and vcs_listener_send()
- * @first: the group has not finished a recovery yet, so the resource's previous users are unknown
+ * @first: true if the group has not finished a recovery yet, so the resource's previous users are
+ *         unknown
  * @members: the group's members, sorted by node ID
  * @local: the local node's entry in @members
  * @left: members that unregistered cleanly and left nothing to recover
@@ -1060,9 +1064,11 @@ struct vcs_listener_ops {
  * struct vcs_listener_options - options for vcs_register_listener()
  * @size: ``sizeof(struct vcs_listener_options)``
  * @level: groups at lower levels recover first
- * @storage_fence_ok: the members share nothing but storage, so storage fencing is sufficient
+ * @storage_fence_ok: true if the members share nothing but storage, so storage fencing is
+ *                    sufficient
  * @timeout_ms: client timeout, at least 1000; 0 for the default of 10 s
- * @start_clean: the member holds no shared resource until it calls vcs_listener_set_dirty()
+ * @start_clean: if true, the member holds no shared resource until it calls
+ *               vcs_listener_set_dirty()
  * @self_fence: reboot the node when it is evicted. Set this option if the client cannot keep the
  *              resource, such as a mounted GFS2, from writing back cached data.
  *

@@ -416,7 +416,7 @@ static void listener_run_callback(struct vcs_listener *listener)
 
 /*
  * Repeat a failed vcs_listener_stopped() or vcs_listener_done(). -ESTALE is treated as success:
- * either the earlier attempt took effect, or the kernel no longer waits for the call.
+ * either the earlier attempt took effect, or the kernel is no longer waiting for the call.
  */
 static int listener_retry_completion(struct vcs_listener *listener)
 {

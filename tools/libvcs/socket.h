@@ -70,8 +70,8 @@ int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id)
 /*
  * Look up the ID of the netlink family.
  *
- * @load: look the family up by name, which autoloads its module. Otherwise, search a dump of all
- * families, which does not reload a module that the administrator has unloaded.
+ * @load: if true, look the family up by name, which autoloads its module. Otherwise, search a dump
+ * of all families, which does not reload a module that the administrator has unloaded.
  *
  * The dump is retried if it is interrupted, which happens when any family is added or removed.
  */

@@ -19,9 +19,9 @@
 /**
  * struct corosync_conf - the relevant parts of corosync's configuration
  * @nodeid: the local node
- * @reload_failed: corosync's last reload failed, so any node may be missing from @nodes
- * @too_many_nodes: not all nodes fit in @nodes
- * @nodeid_missing: a listed node has no node ID
+ * @reload_failed: true if corosync's last reload failed, so any node may be missing from @nodes
+ * @too_many_nodes: true if not all nodes fit in @nodes
+ * @nodeid_missing: true if a listed node has no node ID
  * @nodes: the nodes and their votes
  * @two_node: quorum.two_node
  * @wait_for_all: quorum.wait_for_all, or implied by two_node

@@ -76,7 +76,7 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 					       "the local node ID is not in the nodelist");
 	node_init_state_machine(node, config);
 	/*
-	 * The last write of the nodelist file may not have reached the disk, so do not claim that
+	 * The last write of the nodelist file might not have reached the disk, so do not claim that
 	 * the loaded version is stored. The field holds the stored config_version plus one, so 1
 	 * claims only version 0.
 	 */

@@ -56,8 +56,9 @@ enum dlm_progress {
 
 enum dlm_progress dlm_ls_recovery_stage(const char *ls_name);
 /*
- * Wake the kernel thread that waits for a join or leave to complete; a nonzero @err fails the join.
- * Call this exactly once for each join or leave: an extra call would complete the next one early.
+ * Wake the kernel thread that is waiting for a join or leave to complete; a nonzero @err fails the
+ * join. Call this exactly once for each join or leave: an extra call would complete the next one
+ * early.
  */
 void dlm_ls_write_event_done(const char *ls_name, int err);
 /* Remove the lockspace and its members from configfs. */

@@ -7,7 +7,7 @@
 
 /*
  * Return true if the loaded DLM has the fix for direct I/O. The result never changes, because the
- * dlm module cannot be unloaded while the daemon runs.
+ * dlm module cannot be unloaded while the daemon is running.
  */
 bool dlm_fix_is_loaded(void);
 /*

@@ -220,7 +220,10 @@ void evict_deadlocked_node(const struct link *nodes, size_t nr, size_t local, si
 	if (!query_cluster(&view) || !is_quorate_without(&view, BIT(index)) ||
 	    !all_nodes_are_members(&view))
 		return;
-	/* If no other node runs the DLM, no peer will fence this node. Exit to force a reboot. */
+	/*
+	 * If no other node is running the DLM, no peer will fence this node. Exit to force a
+	 * reboot.
+	 */
 	if (nr == 1)
 		fatal_error(cluster, reason);
 	fence_victims_if_lowest_survivor(&view, local, BIT(index), reason);

@@ -95,7 +95,7 @@ enum {
 };
 
 int gfs2_get_jid(const char *cluster, const char *ls_name);
-/* Return true while GFS2 replays journals because another node has withdrawn. */
+/* Return true while GFS2 is replaying journals because another node has withdrawn. */
 bool gfs2_in_remote_withdraw(const char *cluster, const char *ls_name);
 
 #endif

@@ -81,7 +81,7 @@ static struct health_members group;
 static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static uint64_t next_check_ms;		/* time of the next health check */
-/* This node's latest report, which may not have been sent yet. */
+/* This node's latest report, which might not have been sent yet. */
 static struct health_report local_report;
 static bool reports_changed;		/* a report arrived after the last publish_stall_cause() */
 static uint64_t last_report_ms;
@@ -230,7 +230,7 @@ static void log_admission_failure(void)
 	}
 }
 
-/* Reset the DLM connection to each new node, unless a local lockspace still uses that node. */
+/* Reset the DLM connection to each new node, unless a local lockspace is still using that node. */
 static void reset_new_node_conns(void)
 {
 	for (size_t i = 0; i < group.nr; i++)

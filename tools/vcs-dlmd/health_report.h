@@ -45,7 +45,7 @@ void health_evict_for_broken_links(const struct health_members *group);
 void health_evict_first_deadlocked_node(const struct health_members *group);
 /*
  * Return the ID of the node that is the likely cause of the broken links, or 0 if no link is
- * broken. @own is this node's latest report, which the group may not have delivered yet.
+ * broken. @own is this node's latest report, which the group might not have delivered yet.
  */
 uint32_t health_find_link_fault_suspect(const struct health_members *group,
 					const struct health_report *own);

@@ -106,7 +106,7 @@ void links_test_tcp_connect(struct link *links, size_t nr, size_t local, uint64_
  * Measure the packet loss to all peers and reference nodes. Then test TCP connectivity to each peer
  * that has no severe loss.
  *
- * @thorough: wait long enough that late replies do not count as lost.
+ * @thorough: if true, wait long enough that late replies do not count as lost.
  */
 void links_probe(struct link *links, size_t nr, size_t local, struct reference_nodes *ref_nodes,
 		 bool thorough);
@@ -120,7 +120,7 @@ uint64_t links_find_stalled(struct link *links, size_t nr);
  * Log and record the result of the last probe. Request the reset token for a reachable peer whose
  * connection is stalled or missing.
  *
- * @loss_delays_dlm: severe packet loss is delaying the DLM on at least one node.
+ * @loss_delays_dlm: true if severe packet loss is delaying the DLM on at least one node.
  */
 void links_update_fault_state(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
 /* Return how long the link's fault has lasted, or 0 if the last check found no fault. */

@@ -24,10 +24,12 @@ static uint64_t peers_with_bad_link(const uint64_t *links, size_t nr, size_t nod
 }
 
 /*
- * Score @node for eviction; the highest score is evicted first. The score is 0 if @node has no link
- * in @expired, and is otherwise the number of broken links of @node. If an expired link leads to a
- * peer that cannot be evicted (is not in @candidates), add GROUP_NODES_MAX, so that @node is
- * evicted first.
+ * Return the eviction score of @node. The node with the highest score is evicted first. Links to
+ * @victims are ignored.
+ *
+ * If @node has no link in @expired, the score is 0. Otherwise, it is the number of @node's links in
+ * @broken. GROUP_NODES_MAX is added if an expired link leads to a peer outside @candidates, because
+ * that peer cannot be evicted instead.
  */
 static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
 			uint64_t candidates, uint64_t victims)

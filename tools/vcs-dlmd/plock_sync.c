@@ -96,7 +96,7 @@ static struct plock_op *op_queue_add(struct op_queue *queue, const struct dlm_pl
 		return NULL;
 	op->info = *info;
 	clock_gettime(CLOCK_MONOTONIC, &op->start_time);
-	/* After the IDs have wrapped around, skip those that pending operations still use. */
+	/* After the IDs have wrapped around, skip those that pending operations are still using. */
 	do {
 		op->info.rv = (unsigned int)queue->last_id + 1;
 		queue->last_id = op->info.rv;

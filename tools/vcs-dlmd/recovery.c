@@ -392,8 +392,9 @@ static void ls_on_group_start(struct vcs_listener *listener, const struct vcs_ch
 	if (ls->orphans.seen_failure && gfs2_mount_is_blocked(ls->cluster, ls->name))
 		ls->unblock = UNBLOCK_UNDECIDED;
 	/*
-	 * A freeze holds sd_freeze_mutex while it waits for the failed node's locks. GFS2 needs
-	 * that mutex to replay a dirty journal, so the daemon must replay the journal instead.
+	 * A freeze holds sd_freeze_mutex while it is waiting for the failed node's locks. GFS2
+	 * needs that mutex to replay a dirty journal, so the daemon must replay the journal
+	 * instead.
 	 */
 	if (change->nr_failed && gfs2_is_freezing(ls->cluster, ls->name)) {
 		ls->monitor.freeze_seen = true;
@@ -457,9 +458,9 @@ static void ls_on_group_message(struct vcs_listener *listener, uint32_t nodeid, 
  * Report that this node cannot join the lockspace's group, which is fatal if the lockspace is in
  * use.
  *
- * @level_differs: other nodes use the lockspace through vcs_dlm. That module registers the same
- * group name at a different listener level, so the core never lets vcs_dlm and vcs-dlmd share a
- * lockspace.
+ * @level_differs is true if other nodes use the lockspace through vcs_dlm. That module registers
+ * the same group name at a different listener level, so the core never lets vcs_dlm and vcs-dlmd
+ * share a lockspace.
  */
 void ls_log_join_failure_or_exit(const struct lockspace *ls, bool level_differs, const char *reason)
 {
@@ -505,7 +506,9 @@ static void ls_try_complete_recovery(struct lockspace *ls)
 		ls_set_state(ls, LS_WAIT_FINISH);
 }
 
-/* Check whether GFS2 still waits for a journal replay, and unblock GFS2 if the replay is done. */
+/*
+ * Check whether GFS2 is still waiting for a journal replay, and unblock GFS2 if the replay is done.
+ */
 static void ls_update_journal_wait(struct lockspace *ls)
 {
 	bool blocked = ls->state == LS_WAIT_JOURNALS;

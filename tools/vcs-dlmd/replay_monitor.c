@@ -48,8 +48,8 @@ static int read_task_file(char *text, size_t size, pid_t pid, const char *file)
  * Return true if the task name @name belongs to a kernel worker that is running a GFS2 journal
  * recovery. @name ends in a newline.
  *
- * While a worker runs a work item, its name ends in "+WORKQUEUE". A user process could imitate that
- * suffix, so the name must also be longer than the limit for user processes.
+ * While a worker is running a work item, its name ends in "+WORKQUEUE". A user process could
+ * imitate that suffix, so the name must also be longer than the limit for user processes.
  */
 static bool is_recovery_worker(const char *name)
 {

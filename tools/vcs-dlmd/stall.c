@@ -33,7 +33,7 @@ static void track_log_flush_lock_releases(struct stall_monitor *monitor,
 void stall_reset_on_uevent(struct stall_monitor *monitor, bool replayed)
 {
 	/*
-	 * While a replay waits for a freeze, a uevent for a skipped journal does not indicate
+	 * While a replay is waiting for a freeze, a uevent for a skipped journal does not indicate
 	 * progress: even a deadlocked node keeps retrying the journals that other nodes have
 	 * locked.
 	 */

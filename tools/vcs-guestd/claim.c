@@ -79,7 +79,8 @@ int direct_io_group_fd(void)
  * the fix. If a node lacks the fix, leaves the group instead, so that the node without the fix can
  * still mount.
  *
- * @keep: stay in the group regardless, because a guest may already be using direct I/O.
+ * If @keep is true, stays in the group even if a node lacks the fix, because a guest may already be
+ * using direct I/O.
  */
 static void direct_io_group_join_or_leave(struct node *node, const char *cluster, bool keep)
 {

@@ -49,8 +49,8 @@ bool disks_use_different_images(const char *xml, const char *live);
 /*
  * Returns a copy of @xml whose disks use the images of @live, or NULL if out of memory.
  *
- * @for_failover: also include hot-plugged disks, the targets of running block jobs and, if the
- * domain is running, each disk's OPEN_MARK.
+ * @for_failover: if true, also include hot-plugged disks, the targets of running block jobs and, if
+ * the domain is running, each disk's OPEN_MARK.
  */
 char *disks_merge_from_live_xml(const char *xml, const char *live, bool for_failover);
 /* Fails if @xml records a running block job, which may have switched the guest to a new image. */

@@ -149,7 +149,10 @@ static bool apply_guest_discovered(struct guest_list *list, const struct guest_m
 	};
 	strcpy(guest->name, msg->guest.name);
 	strcpy(guest->uuid, msg->guest.uuid);
-	/* The guest may already be running, so each host must report whether it runs the guest. */
+	/*
+	 * The guest may already be running, so each host must report whether it is running the
+	 * guest.
+	 */
 	for_each_host(host, list)
 		guest->unchecked |= 1ULL << (host - list->hosts);
 	return true;

@@ -99,7 +99,7 @@ struct host {
 };
 
 struct guest_list {
-	uint32_t removals;
+	uint32_t removals;		/* number of guests removed so far; detects stale scans */
 	uint32_t nr_guests;		/* high-water mark of the used slots in @guests */
 	struct host hosts[HOSTS_MAX];
 	struct guest guests[GUESTS_MAX];
@@ -127,18 +127,22 @@ enum guest_msg_kind {
 	/* GMSG_SYNC_*: the oldest member sends these to copy the guest list in a recovery. */
 	GMSG_SYNC_HOST,		/* @number is the index in guest_list.hosts */
 	GMSG_SYNC_GUEST,	/* @number is the index in guest_list.guests */
-	GMSG_SYNC_END,		/* @number is guest_list.removals */
+	GMSG_SYNC_END,		/* @number is the sender's value of guest_list.removals */
 
 	GMSG_HOST_STATUS,	/* @host is the sender's current status */
-	/* The sender found a guest file; @number is guest_list.removals when the scan began. */
+	/*
+	 * The sender found a guest file. @number is the value that guest_list.removals had at the
+	 * start of the scan.
+	 */
 	GMSG_DISCOVERED,
 	GMSG_PREFER,
 	GMSG_REMOVE,
 	GMSG_START,	/* libvirt requests permission to start the guest */
-	GMSG_CLAIM,	/* the sender runs the guest, or is about to receive it by migration */
+	/* The sender is running the guest, or is about to receive it by migration. */
+	GMSG_CLAIM,
 
 	/* The messages below report libvirt's state. They are ignored if guest.seq is stale. */
-	GMSG_RELEASE,	/* a node other than guest.host reports that it does not run the guest */
+	GMSG_RELEASE,	/* the sender, which is not guest.host, is not running the guest */
 	GMSG_DEFINED,
 	GMSG_RUNNING,
 	GMSG_UPDATE,	/* updates guest.memory_mib, .error, .unsaved, .direct_io and .paused */

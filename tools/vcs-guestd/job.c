@@ -19,7 +19,7 @@
 #define URI_SIZE		256
 #define HOST_RESERVE_DIVISOR	10	/* 1/10 of the memory is reserved for the host */
 #define DRY_RUN_SCHEME		"vcs-dry-run"
-/* How often to try a migration dry run if migration_error_may_be_masked(). */
+/* Number of times to try a migration dry run if migration_error_may_be_masked(). */
 #define DRY_RUN_ATTEMPTS	8
 /* The XML namespace of the element that JOB_PAUSE adds to the metadata of the running domain. */
 #define PAUSE_MARK_URI		"urn:vcs:guestd:paused"

@@ -110,7 +110,7 @@ struct node {
 	struct recovery recovery;
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
-	/* Why a guest that needs direct I/O may not use it. Empty if there is no such problem. */
+	/* Why direct I/O cannot be granted to a guest that needs it, or empty. */
 	char direct_io_error[TEXT_SIZE];
 	uint64_t direct_io_error_ms;	/* when @direct_io_error was first set, or 0 */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */

@@ -40,7 +40,7 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 					  bool unchecked)
 {
 	/*
-	 * The guest is not assigned to this host. If the guest runs here nevertheless, send
+	 * The guest is not assigned to this host. If the guest is running here nevertheless, send
 	 * GMSG_CLAIM. A domain briefly enters DOMAIN_TRANSITION even if the hook rejects its start.
 	 * So that state counts as running only in the first check of a newly discovered guest
 	 * (@unchecked).

@@ -64,7 +64,7 @@ char *store_read_other_guests(const struct shared_mounts *shared, const char *na
  * Sets @directory to the directory that holds the guest file of @name. If there is no such file,
  * uses STORE_DIR under @root, or fails if @root is NULL.
  *
- * @is_new: fail if the guest file already exists.
+ * @is_new: if true, fail if the guest file already exists.
  */
 bool store_get_directory(const struct shared_mounts *shared, const char *root, const char *name,
 			 bool is_new, char *directory, char *error);
@@ -177,8 +177,8 @@ bool images_were_replaced(const struct shared_mounts *shared, const char *name, 
  * Advances the mtimes of the images in @live to @time, so that the images are not mistaken for
  * stale disks. Unless @changed is set, updates only the images that are older than a backing file.
  *
- * @changed: the definition has changed, so update all writable images. A block commit may have left
- * a newer overlay behind.
+ * If @changed is true (the definition has changed), updates all writable images, because a block
+ * commit may have left a newer overlay behind.
  */
 void images_update_mtimes(const char *live, const struct timespec *time, bool changed);
 

@@ -18,7 +18,7 @@ enum unfence_result {
  * not UNFENCE_DONE, @problem receives the reason.
  *
  * @device: /dev/vcs_reserve, to which the paths must have been added.
- * @is_first_disk: the node has unfenced no other disk of this cluster.
+ * @is_first_disk: true if this node has not yet unfenced any other disk of this cluster.
  */
 enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk,
 				 const struct path_list *paths, bool is_first_disk,

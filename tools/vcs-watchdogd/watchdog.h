@@ -5,7 +5,9 @@
 
 #include <stdbool.h>
 
-/* Returns true if this daemon or an earlier instance has started a watchdog that still runs. */
+/*
+ * Returns true if this daemon or an earlier instance has started a watchdog that is still running.
+ */
 bool watchdog_is_running(void);
 /* Returns the descriptor of a running watchdog, or -1 with the reason in @problem. */
 int watchdog_start(const char **problem);

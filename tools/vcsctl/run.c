@@ -5,8 +5,8 @@
  *
  * The command's process is forked at startup under a subreaper, and waits on a pipe before exec.
  * When the command exits or vcsctl is killed, the subreaper kills all descendants of the command
- * and leaves the group. If both vcsctl and the subreaper are killed while the command runs, this
- * node stays in the group until a new process takes over the listener.
+ * and leaves the group. If both vcsctl and the subreaper are killed while the command is running,
+ * this node stays in the group until a new process takes over the listener.
  */
 #include <errno.h>
 #include <fcntl.h>

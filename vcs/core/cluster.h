@@ -4,7 +4,7 @@
  *
  * Lock order, outermost first:
  * vcs_net.lock	the cluster lists of a network namespace
- * waiting_lock	the listeners that wait for a cluster (listener/attach.c)
+ * waiting_lock	the listeners waiting for a cluster (listener/attach.c)
  * cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
  * vcs_net.lock and waiting_lock are never held at the same time. notify.lock and log.lock are
  * innermost. Documentation/internals/locking.rst also lists the locks that are private to a file.
@@ -138,7 +138,7 @@ struct vcs_cluster {
 	bool provider_quorate;		/* quorum state last reported by the provider */
 	u64 quorate_generation;		/* view generation that @provider_quorate applies to */
 	ktime_t quorate_since;		/* when @quorate last became true */
-	/* When the time for a lost provider to reconnect runs out, or 0 if that is unknown. */
+	/* Deadline for a lost provider to reconnect, or 0 if unknown. */
 	u64 grace_ends_ms;
 	char quorum_reason[VCS_REASON_MAX + 1];
 

@@ -16,7 +16,7 @@ struct vcs_log_entry {
 	u64 generation;
 	u32 nodeid;
 	u32 code;		/* enum vcs_log_code */
-	/* How often this text was logged recently, including this entry. */
+	/* Number of times that this text was logged recently, including this entry. */
 	u32 count;
 	char text[VCS_TEXT_MAX + 1];
 };

@@ -97,8 +97,8 @@ static bool log_entry_is_duplicate(const struct vcs_log_entry *prev,
 }
 
 /*
- * Returns how often the text of @entry was logged recently. Only fence attempts and rejections are
- * counted, so the result is 0 for any other entry.
+ * Returns how many times the text of @entry was logged recently. Only fence attempts and rejections
+ * are counted, so the result is 0 for any other entry.
  */
 static u32 ring_nr_duplicates_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
 				     const struct vcs_log_entry *entry)

@@ -380,7 +380,7 @@ static void advertise_can_fence_locked(struct vcs_fencing *fencing, bool capable
 /*
  * Start, continue or monitor the attempt for each pending fence. Returns the delay until the next
  * check in ms, or 0 if none is needed.
- * @capable: a local fence method is ready
+ * @capable: true if a local fence method is ready
  */
 static u64 actor_advance_all_fences_locked(struct vcs_fencing *fencing, bool capable)
 {

@@ -94,7 +94,7 @@ bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 n
 /*
  * True if the fences of @incarnation and of all earlier incarnations of @nodeid are complete.
  * Always false once the list has overflowed.
- * @storage_ok: count a storage fence as complete
+ * @storage_ok: if true, count a storage fence as complete
  */
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok);

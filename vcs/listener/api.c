@@ -104,7 +104,7 @@ void vcs_listener_withdraw(struct vcs_listener *listener)
 		listener_withdraw_locked(st, 0);
 		vcs_subsys_notify_change_locked(cluster);
 	}
-	/* ended() may unregister the listener while this function waits. */
+	/* ended() may unregister the listener while this function is waiting. */
 	kref_get(&st->ref);
 	mutex_unlock(&cluster->lock);
 	if (current_work() != &st->work) {

@@ -114,7 +114,7 @@ static bool group_admit_joiners(struct vcs_group *group)
 
 /*
  * Advance a group's recovery after a slot has changed.
- * @restart: abort the current recovery and begin a new one
+ * @restart: if true, abort the current recovery and begin a new one
  *
  * If no member remains, admit the joining listeners, which then recover the state of the departed
  * members. If no listener is joining either, destroy the group. Destroying the group forgets its

@@ -152,7 +152,7 @@ void vcs_group_resync_member(struct vcs_groups *groups, struct vcs_group *group,
 			     struct vcs_slot *slot);
 /*
  * Remove a fenced incarnation from its groups, even if the node is still in the view.
- * @storage_only: change only the groups for which storage fencing is sufficient
+ * @storage_only: if true, change only the groups for which storage fencing is sufficient
  */
 void vcs_groups_remove_fenced_node(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 				   bool storage_only);

@@ -28,11 +28,11 @@ struct vcs_listener_info {
 	/* How long the listener has been in @phase, or has been waiting for @waiting_for. */
 	u64 since_ms;
 	/*
-	 * What the listener waits for: "" for nothing; "stop" or "start" if that callback has not
-	 * completed; "release" if it must unregister; "client" if no user-space client is attached;
-	 * a string set by the consumer; "read:N" if node N is slow to read group messages;
-	 * "messages" if the provider is slow to deliver them; or one of the conditions listed at
-	 * listener_is_blocked_locked().
+	 * What the listener is waiting for: "" for nothing; "stop" or "start" if that callback has
+	 * not completed; "release" if it must unregister; "client" if no user-space client is
+	 * attached; a string set by the consumer; "read:N" if node N is slow to read group
+	 * messages; "messages" if the provider is slow to deliver them; or one of the conditions
+	 * listed at listener_is_blocked_locked().
 	 */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 };

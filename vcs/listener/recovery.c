@@ -447,7 +447,7 @@ bool vcs_listener_has_withdrawn(struct vcs_listener *listener)
 	return withdrawn;
 }
 
-/* Invoke a callback. Drops cluster.lock while the callback runs. */
+/* Invoke a callback. Drops cluster.lock while the callback is running. */
 static void listener_invoke_callback_locked(struct vcs_listener_state *st, enum vcs_call call)
 {
 	const struct vcs_group_message *message = st->reading;

@@ -379,7 +379,7 @@ static bool cluster_try_enter_left_state(struct vcs_cluster *cluster, bool net_e
  * Sets the state to VCS_CLUSTER_LEFT and moves @cluster to the list vcs_net.ended. Both happen
  * under vn->lock, so that a join triggered by the state event finds the cluster name free. Does
  * nothing if stateful listeners remain.
- * @net_exiting: the namespace is exiting; proceed even if stateful listeners remain
+ * If @net_exiting is true (the namespace is exiting), proceeds even if stateful listeners remain.
  */
 static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 			       bool net_exiting)

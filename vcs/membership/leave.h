@@ -25,7 +25,7 @@ void vcs_leave_setup(struct vcs_cluster *cluster);
 /*
  * Starts leaving @cluster. Returns 0, -EBUSY if there are stateful listeners, -EAGAIN if those
  * listeners are recovering, or -ESHUTDOWN if teardown has already begun.
- * @force: evict stateful listeners, and do not wait for a state transfer or a GROUP_LEAVE
+ * @force: if true, evict stateful listeners, and do not wait for a state transfer or a GROUP_LEAVE
  */
 int vcs_cluster_leave(struct vcs_cluster *cluster, bool force);
 

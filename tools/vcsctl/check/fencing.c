@@ -106,7 +106,10 @@ static enum check_status evaluate_fence_device(struct check *check,
 	time_t when = fence_test_last_pass_time(check->conf->cluster, nodeid, result->device);
 
 	*advice = '\0';
-	/* For a distrusted device, result->text already includes the remedy. */
+	/*
+	 * If the device is distrusted (no longer used for fencing), result->text already includes
+	 * the remedy.
+	 */
 	if (distrust_lookup(check->conf->cluster, nodeid, result->device))
 		return CHECK_FAIL;
 	if (!result->ok) {

@@ -79,7 +79,7 @@ static bool files_differ(const char *first_path, const char *second_path)
 }
 
 /*
- * Detects a daemon that still runs an outdated binary. Returns true if the process at @exe
+ * Detects a daemon that is still running an outdated binary. Returns true if the process at @exe
  * (/proc/PID/exe) runs program @name, and the installed binary differs from the running one.
  *
  * The files are compared because the "(deleted)" suffix is not enough: reinstalling the same build

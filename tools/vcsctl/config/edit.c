@@ -353,7 +353,8 @@ static int fence_sections_apply(const struct conf *conf, char **text, uint32_t n
 /*
  * Validate @text and write it to fence.conf. Returns 0, or -1 with @error filled in.
  *
- * @was_complete: every node had a fence device in the old file, so require the same of @text.
+ * If @was_complete is true (every node had a fence device in the old file), reject @text if it
+ * leaves a node without one.
  */
 static int fence_conf_validate_and_write(const struct conf *conf, char *text, bool was_complete,
 					 char *error)

@@ -8,7 +8,7 @@
 /*
  * Parse the arguments "[CLUSTER] NODE" that follow the options. Returns an exit code.
  *
- * @yes: the caller will not prompt, so do not require a terminal.
+ * If @yes is true, the caller skips the confirmation prompt, so no terminal is required.
  */
 int fence_parse_target(struct vcsctl *ctl, int argc, char **argv, bool yes, const char **cluster,
 		       uint32_t *nodeid);

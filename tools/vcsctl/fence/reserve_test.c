@@ -195,7 +195,7 @@ static int verify_watchdog_fired_on_time(const struct reserve_test *test)
  * Wait until the target is fenced. Returns the target's entry in the fence list, or NULL on
  * timeout.
  *
- * @storage_suffices: also stop waiting once the target is storage-fenced.
+ * @storage_suffices: if true, also stop waiting once the target is storage-fenced.
  */
 static json_t *wait_until_target_is_fenced(const struct reserve_test *test, bool storage_suffices)
 {

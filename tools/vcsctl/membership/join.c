@@ -77,7 +77,7 @@ static bool node_has_storage_fence_device(const struct config *config, const cha
 	return found;
 }
 
-/* Look at every node in fence.conf, because the local node ID may not be known yet. */
+/* Look at every node in fence.conf, because the local node ID might not be known yet. */
 static bool any_node_has_storage_fence_device(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];

@@ -224,7 +224,7 @@ static bool quorum_needs_local_vote(struct vcsctl *ctl, const char *name)
 /*
  * Leave @cluster, but first wait while other nodes depend on this node's vote: during a
  * cluster-wide shutdown, they need quorum to unmount. Wait at most VOTE_HOLD_S, because the other
- * nodes may not be shutting down.
+ * nodes might not be shutting down.
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 {

@@ -479,7 +479,9 @@ static int submit_nodelist(struct change *change, struct nodelist *next)
 	case ESTALE:
 		return CHANGE_RETRY;
 	case EPROTONOSUPPORT:
-		/* Retry: a new member may not have advertised support for nodelist changes yet. */
+		/*
+		 * Retry: a new member might not have advertised support for nodelist changes yet.
+		 */
 		vcsctl_translate_error(e->text, change->wait_reason, sizeof(change->wait_reason));
 		return CHANGE_RETRY;
 	case EBUSY:

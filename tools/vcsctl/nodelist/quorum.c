@@ -66,7 +66,7 @@ static int check_all_missing_nodes_listed(struct change *change,
 }
 
 /*
- * A forced quorum completes an interrupted removal. The removed node may not know of the removal,
+ * A forced quorum completes an interrupted removal. The removed node might not know of the removal,
  * and the rules for missing nodes do not apply to it (safety.rst, T5).
  */
 static void warn_about_removed_nodes(const struct change *change)

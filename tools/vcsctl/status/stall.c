@@ -191,7 +191,7 @@ static bool dlm_is_releasing_lockspace(struct vcsctl *ctl, const char *cluster)
 	       cluster_has_listener(ctl, cluster, "vcs_dlm");
 }
 
-/* Returns true if vcs-dlmd's socket thread, which also handles POSIX locks, does not respond. */
+/* Returns true if vcs-dlmd's socket thread, which also handles POSIX locks, is not responding. */
 static bool dlmd_is_hung(void)
 {
 	struct pollfd reply = {
