@@ -85,7 +85,7 @@ def test_forced_quorum_lets_the_half_without_the_tie_breaker_continue(lab):
     filesystem.mkfs(4)
     filesystem.mount()
     filesystem.start_shared_writers()
-    cluster[3].vcsctl_must_fail(FORCE, 'is quorate')
+    cluster[3].vcsctl_must_fail(FORCE, 'is already quorate')
 
     lab.power.set_mode('failing')
     for nodeid in 1, 2:
