@@ -35,11 +35,14 @@ static void join_start(struct cman_sm *sm, u32 index)
  * A second cluster is ruled out once a majority of the earlier nodelist has stored the current one.
  * Nodes that were removed or confirmed as powered off do not count towards that majority: they may
  * have agreed to a change of votes that the remaining nodes have missed.
+ *
+ * Otherwise, all of these nodes must be off, and not only the outdated ones. Any one of them can
+ * keep a second cluster alive without quorum, together with its record that this node is fenced.
  */
 cman_set cman_nodes_blocking_join(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
-	cman_set not_stored = cman_indexes_below(nodes->nr) & ~cman_self_bit(sm), missing;
+	cman_set not_stored = cman_indexes_below(nodes->nr) & ~cman_self_bit(sm);
 	u32 i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
@@ -49,11 +52,10 @@ cman_set cman_nodes_blocking_join(const struct cman_sm *sm)
 		    other->nodelist_digest == sm->options.nodelist_digest)
 			not_stored &= ~cman_bit(i);
 	}
-	missing = not_stored & cman_monitored_nodes(sm) & ~sm->bootstrap.powered_off;
-	if (!(missing & cman_nodes_with_outdated_nodelist(nodes)) || sm->join.survivor ||
+	if (!cman_nodes_with_outdated_nodelist(nodes) || sm->join.survivor ||
 	    !cman_had_majority_before_forced_quorum(nodes, not_stored))
 		return 0;
-	return missing;
+	return not_stored & cman_monitored_nodes(sm) & ~sm->bootstrap.powered_off;
 }
 
 bool cman_join_sees_running_cluster(const struct cman_sm *sm)

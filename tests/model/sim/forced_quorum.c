@@ -34,9 +34,12 @@ struct host {
 	bool is_on;
 	bool stays_off;			/* the host does not boot by itself */
 	bool is_stalled;
+	bool is_leaving;
 	struct cluster *writes_for;	/* NULL if the host does not write */
 	u32 fence_rate;			/* chance per mille that an attempt to fence it succeeds */
 	u64 incarnation;
+	/* For each host, the cookie of this host's pending pre-quorum fence request, or 0. */
+	u64 fence_cookies[NODES_MAX];
 	cman_set unreachable;		/* hosts that do not receive this host's packets */
 };
 
@@ -137,8 +140,11 @@ static void record_view(const struct cman_view *view)
 		return;
 	cluster->generation = view->generation;
 	for (u32 i = 0; i < view->nr_departed; i++)
-		if (view->departed[i].reason != VCS_LEAVE_POWERED_OFF)
+		if (view->departed[i].reason != VCS_LEAVE_POWERED_OFF &&
+		    view->departed[i].reason != VCS_LEAVE_CLEAN)
 			cluster->unfenced |= cman_bit(view->departed[i].nodeid - 1);
+	for (u32 i = 0; i < view->nr_fenced; i++)
+		cluster->unfenced &= ~cman_bit(view->fenced[i] - 1);
 	/* A host that has joined again has rebooted, so it needs no fence. */
 	for (u32 i = 0; i < view->nr_members; i++)
 		members |= cman_bit(view->members[i].nodeid - 1);
@@ -186,6 +192,13 @@ static int send_event(u32 i, struct cman_event *event)
 		case CMAN_ACT_QUERY_ADMIT:
 			admit.admit.cookie = action->query_admit.cookie;
 			break;
+		case CMAN_ACT_FENCE:
+			host->fence_cookies[action->fence.nodeid - 1] = action->fence.cookie;
+			break;
+		case CMAN_ACT_LEFT:
+			model_cover("clean leave", 1);
+			power_off(i, "left");
+			break;
 		case CMAN_ACT_EVICTED:
 		case CMAN_ACT_JOIN_REFUSED:
 			power_off(i, "evicted or refused");
@@ -232,7 +245,9 @@ static void boot(u32 i)
 		  (unsigned long long)host->disk.version);
 	host->is_on = true;
 	host->is_stalled = false;
+	host->is_leaving = false;
 	host->store_pending = false;
+	memset(host->fence_cookies, 0, sizeof(host->fence_cookies));
 	host->incarnation = random_u64();
 	memcpy(uuid.id, &host->incarnation, sizeof(host->incarnation));
 	config.nodeid = i + 1;
@@ -269,7 +284,7 @@ static void check_and_start_writing(u32 i)
 		if (hosts[other].writes_for && hosts[other].writes_for != cluster)
 			model_fail("T5: the cluster of node %u will not fence writer %u",
 				   i + 1, other + 1);
-	if (cluster->unfenced || hosts[i].writes_for)
+	if (cluster->unfenced || hosts[i].writes_for || hosts[i].is_leaving)
 		return;
 	model_log("node %u starts to write for cluster %td", i + 1, cluster - clusters);
 	hosts[i].writes_for = cluster;
@@ -291,6 +306,25 @@ static void try_fence(u32 i)
 	power_off(victim, "fenced");
 }
 
+/* Complete one of the fences that host @i has requested in order to regain quorum. */
+static void try_prequorum_fence(u32 i)
+{
+	struct cman_event event = { .type = CMAN_EV_FENCED };
+	u32 victim = random_host();
+
+	event.fenced.cookie = hosts[i].fence_cookies[victim];
+	if (!event.fenced.cookie || !hosts[i].is_on)
+		return;
+	hosts[i].fence_cookies[victim] = 0;
+	event.fenced.success = chance(hosts[victim].fence_rate);
+	if (event.fenced.success) {
+		model_log("node %u fences node %u without quorum", i + 1, victim + 1);
+		model_cover("pre-quorum fence", 1);
+		power_off(victim, "fenced");
+	}
+	send_event(i, &event);
+}
+
 static void tick_host(u32 i)
 {
 	struct cman_event tick = { .type = CMAN_EV_TICK };
@@ -300,6 +334,7 @@ static void tick_host(u32 i)
 	store_nodelist(i);
 	send_event(i, &tick);
 	deliver_packets();
+	try_prequorum_fence(i);
 	try_fence(i);
 	check_and_start_writing(i);
 	if (sm->role == CMAN_ROLE_DISCOVERING)
@@ -330,8 +365,11 @@ static void confirm_node_off(u32 i, u32 n)
 		model_log("node %u confirms that node %u is off", i + 1, n + 1);
 }
 
-/* Like "vcsctl quorum force" on host @i. The hosts that are silent must be off, and lose votes. */
-static bool force_quorum(u32 i)
+/*
+ * Like "vcsctl quorum force" on host @i. The hosts that are silent must be off, and lose votes.
+ * With @extra_votes, the host can keep its cluster quorate after the others are fenced.
+ */
+static bool force_quorum_with_extra_votes(u32 i, u32 extra_votes)
 {
 	struct cman_nodelist nodes = hosts[i].sm.config.nodes;
 	struct cman_event event = { .type = CMAN_EV_RECONFIG, .reconfig = { &nodes, true } };
@@ -344,8 +382,7 @@ static bool force_quorum(u32 i)
 		return false;
 	cman_for_each(n, off)
 		nodes.node[n].votes = 0;
-	/* With an extra vote, the host can keep its cluster quorate after the others are fenced. */
-	nodes.node[i].votes += chance(500) ? NODES_MAX : 0;
+	nodes.node[i].votes += extra_votes;
 	if (send_event(i, &event))
 		return false;
 	model_log("node %u forces quorum without %#llx", i + 1, (unsigned long long)off);
@@ -353,6 +390,11 @@ static bool force_quorum(u32 i)
 	cman_for_each(n, status.role == CMAN_ROLE_MEMBER ? 0 : off)
 		confirm_node_off(i, n);
 	return true;
+}
+
+static bool force_quorum(u32 i)
+{
+	return force_quorum_with_extra_votes(i, chance(500) ? NODES_MAX : 0);
 }
 
 static void change_votes(u32 i)
@@ -405,6 +447,17 @@ static void crash(u32 i)
 	power_off(i, "crashed");
 }
 
+/* A host unmounts its filesystems before it leaves. */
+static void leave_cleanly(u32 i)
+{
+	if (!quorate_cluster_of(i))
+		return;
+	model_log("node %u leaves", i + 1);
+	hosts[i].is_leaving = true;
+	hosts[i].writes_for = NULL;
+	send_event(i, &(struct cman_event){ .type = CMAN_EV_LEAVE });
+}
+
 static void crash_and_move(u32 i)
 {
 	crash(i);
@@ -448,7 +501,7 @@ static void inject_faults(void)
 	static void (*const faults[])(u32 i) = {
 		partition_randomly, move_to_other_side, toggle_link, crash, crash_and_move,
 		toggle_broken_disk, toggle_stays_off, stall_briefly, change_votes, confirm_off,
-		force_quorum_again,
+		force_quorum_again, leave_cleanly,
 	};
 	u32 enabled = random() & (chance(500) ? random() : ~0), pause = 2 + random() % 12;
 	u64 end = now + FAULT_TICKS * HEARTBEAT_MS;
@@ -568,12 +621,61 @@ static void run_seed(uint64_t seed)
 	inject_faults();
 }
 
+/*
+ * Node 4 was running when quorum was forced, but failed to store the forced nodelist. It forms a
+ * second cluster with node 1, which fences node 3. Node 1 then leaves, and is confirmed as powered
+ * off. The second cluster survives on node 4, and will not fence node 3 again. Random faults rarely
+ * produce this sequence.
+ */
+static void second_cluster_survives_on_a_remaining_node(uint64_t seed)
+{
+	u32 i;
+
+	srandom(seed ^ seed >> 32);
+	all_hosts = cman_indexes_below(4);
+	cman_for_each(i, all_hosts)
+		cman_nodelist_add(&config.nodes, i + 1, i ? 1 : 4);
+	cman_for_each(i, all_hosts) {
+		hosts[i].disk = config.nodes;
+		hosts[i].fence_rate = 1000;
+		boot(i);
+	}
+	run_ticks(SETTLE_TICKS);
+	crash(0);
+	hosts[3].disk_is_broken = true;
+	run_ticks(SETTLE_TICKS);
+	if (!force_quorum_with_extra_votes(1, NODES_MAX))
+		model_fail("cannot force quorum");
+	run_ticks(2 * SETTLE_TICKS);
+	crash(3);
+	run_ticks(4 * SETTLE_TICKS);
+
+	partition(cman_bit(0) | cman_bit(3));
+	hosts[1].fence_rate = 0;
+	boot(0);
+	boot(3);
+	run_ticks(4 * SETTLE_TICKS);
+	if (hosts[2].is_on)
+		model_fail("the second cluster has not fenced node 3");
+	boot(2);
+	leave_cleanly(0);
+	run_ticks(2 * SETTLE_TICKS);
+	confirm_node_off(2, 0);
+	run_ticks(2 * SETTLE_TICKS);
+	boot(0);
+	run_ticks(4 * SETTLE_TICKS);
+	if (!quorate_cluster_of(3))
+		model_fail("the second cluster has not regained quorum");
+}
+
 static bool require_coverage(void)
 {
 	model_require_coverage("forced quorum");
 	model_require_coverage("quorum forced again after a rejoin");
 	model_require_coverage("member of another cluster fenced");
 	model_require_coverage("join blocked");
+	model_require_coverage("clean leave");
+	model_require_coverage("pre-quorum fence");
 	return true;
 }
 
@@ -584,8 +686,13 @@ static uint64_t now_ns(void)
 
 int main(int argc, char **argv)
 {
+	static const struct model_case cases[] = {
+		{ "second_cluster_survives_on_a_remaining_node",
+		  second_cluster_survives_on_a_remaining_node },
+		{ 0 }
+	};
 	static const struct model model = {
-		.setup = require_coverage, .run = run_seed, .now_ns = now_ns,
+		.cases = cases, .setup = require_coverage, .run = run_seed, .now_ns = now_ns,
 	};
 
 	return model_main(&model, argc, argv);

@@ -62,10 +62,14 @@ def forced_quorum(model):
 @pytest.mark.quick
 def test_forced_quorum_with_fixed_seeds(forced_quorum):
     forced_quorum.run_seeds(1, 700, coverage=True)
-    # A seed in which two nodes reboot with the old nodelist and hear each other, which is rare.
-    forced_quorum.run_seeds(3718, 1)
-    # A seed in which a second cluster fences a node before the first cluster has formed.
-    forced_quorum.run_seeds(4105, 1)
+    # Seeds with rare events, each of which is needed to detect a mutant.
+    for seed in 750, 3929, 4366, 4563:
+        forced_quorum.run_seeds(seed, 1)
+
+
+@pytest.mark.quick
+def test_forced_quorum_scenarios(forced_quorum, seed):
+    forced_quorum.run_cases('forced_quorum', seed)
 
 
 @pytest.mark.parametrize('variant', [pytest.param(5000, marks=pytest.mark.slow),
