@@ -119,6 +119,40 @@ def test_forced_quorum_lets_the_half_without_the_tie_breaker_continue(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, persistent=True)
+def test_confirmations_let_a_rebooted_node_rejoin_after_a_forced_quorum(lab):
+    """Node 3 writes disk heartbeats, which must not count as evidence against nodes 1 and 2."""
+    def boot_node_4_and_confirm():
+        boot_and_start_unit(cluster, 4)
+        configuration.wait_output(lab.hosts[4], 'status', 'not joining: quorum was forced')
+        for nodeid in 1, 2:
+            lab.hosts[4].run(f'exec vcsctl fence confirm lab node{nodeid} --yes', 120)
+
+    cluster = configuration.start_cluster(lab)
+    gfs2.start_dlmd(cluster)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs(4)
+    filesystem.mount()
+    for nodeid in 1, 2:
+        lab.hosts[nodeid].kill()
+    configuration.wait_output(lab.hosts[3], 'status', 'vcsctl quorum force -h')
+    lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
+    filesystem.write_on_all([3, 4])
+
+    lab.hosts[4].run('exec sync')
+    lab.hosts[4].kill()
+    # Node 3 has lost quorum. Before it admits node 4, it must fence that node's old incarnation.
+    since = lab.cursor()
+    boot_node_4_and_confirm()
+    lab.hosts[4].expect_exit()
+    lab.wait_for('^off 4 replied ok', source='power', since=since)
+    lab.hosts[4].wait_exit()
+    boot_node_4_and_confirm()
+    configuration.wait_members(lab.hosts[4], [3, 4])
+    filesystem.write_on_all([3])
+
+
+@pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, hosts=3, persistent=True)
 def test_idle_node_with_forced_quorum_cannot_be_confirmed_off(lab):
     """The missing nodes return without a link to node 3, and fail to fence it."""

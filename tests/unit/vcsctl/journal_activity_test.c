@@ -358,6 +358,10 @@ static void only_heartbeats_of_missing_nodes_are_reported(void **state)
 	beating |= 1 << 3;
 	assert_string_equal(watch_journals(0).active, "alpha:data");
 	assert_int_equal(watch_journals(0).heartbeat_node, 3);
+	snapshot.running_peers = json_pack("[i]", 4);
+	assert_int_equal(watch_journals(0).heartbeat_node, 3);
+	snapshot.running_peers = json_pack("[i, i]", 4, 3);
+	assert_string_equal(watch_journals(0).active, "");
 }
 
 static int enter_temp_dir(void **state)

@@ -263,9 +263,20 @@ static int local_journal_id(const char *lock_table)
 	return atoi(text);
 }
 
+static bool node_is_known_to_run(const struct cluster_snapshot *snapshot, uint32_t nodeid)
+{
+	const json_t *peer;
+	size_t i;
+
+	json_array_foreach(snapshot->running_peers, i, peer)
+		if (json_integer_value(peer) == nodeid)
+			return true;
+	return node_is_local(snapshot, nodeid) || snapshot_node_is_live_peer(snapshot, nodeid);
+}
+
 /*
- * Returns the ID of a node that has written a disk heartbeat since @before was read, and is neither
- * the local node nor a live peer. Returns 0 if there is none.
+ * Returns the ID of a node that has written a disk heartbeat since @before was read, and is not
+ * known to be running. Returns 0 if there is none.
  */
 static uint32_t find_heartbeat_outside_partition(struct disk *disk,
 						 const struct heartbeat_block *before,
@@ -277,8 +288,7 @@ static uint32_t find_heartbeat_outside_partition(struct disk *disk,
 	disk->read(disk, HEARTBEAT_OFFSET, &after, sizeof(after));
 	for (size_t i = 0; i < HEARTBEAT_SLOTS; i++) {
 		nodeid = heartbeat_slot_changed_by(before, &after, i);
-		if (nodeid && !(snapshot && (node_is_local(snapshot, nodeid) ||
-					     snapshot_node_is_live_peer(snapshot, nodeid))))
+		if (nodeid && !(snapshot && node_is_known_to_run(snapshot, nodeid)))
 			return nodeid;
 	}
 	return 0;

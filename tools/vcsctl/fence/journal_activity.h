@@ -14,6 +14,11 @@ struct cluster_snapshot {
 	json_t *cluster, *members, *groups;
 	/* The result of journal_ids_query(). */
 	json_t *journal_ids;
+	/*
+	 * An array of the IDs of peers that are known to be running although they are not in
+	 * @members, or NULL. Their disk heartbeats are expected.
+	 */
+	json_t *running_peers;
 };
 
 struct journal_peers {

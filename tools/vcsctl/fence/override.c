@@ -108,6 +108,37 @@ static uint32_t find_tie_breaker(const struct nodelist *nodelist)
 	return votes > 2 ? lowest : 0;
 }
 
+static bool node_is_sending_heartbeats(const struct nodelist_entry *node)
+{
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
+		if (node->links.state[link] != VCS_LINK_UNKNOWN)
+			return true;
+	return false;
+}
+
+/*
+ * After a forced quorum, a booting node may need confirmations before it can join the running
+ * cluster (safety.rst, T5). It has no view yet, so only their heartbeats identify the members.
+ * Returns an array with the IDs of these nodes, or NULL in any other situation.
+ */
+static json_t *find_running_peers(const struct cluster_snapshot *snapshot,
+				  const struct nodelist *nodelist)
+{
+	const struct nodelist_entry *node;
+	bool quorum_was_forced = false;
+	json_t *peers;
+
+	nodelist_for_each(node, nodelist)
+		quorum_was_forced |= node->outdated;
+	if (!quorum_was_forced || strcmp(vcs_json_str(snapshot->cluster, "state"), "joining"))
+		return NULL;
+	peers = json_array();
+	nodelist_for_each(node, nodelist)
+		if (node_is_sending_heartbeats(node))
+			json_array_append_new(peers, json_integer(node->nodeid));
+	return peers;
+}
+
 /* Load the cluster state and the node addresses. The kernel's nodelist overrides NAME.conf. */
 static int load_cluster_state(struct override *override, const uint32_t *nodeids)
 {
@@ -132,6 +163,7 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 	override->snapshot.groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, conf->cluster, &e);
 	override->snapshot.journal_ids = journal_ids_query();
 	nodelist_get(ctl, conf->cluster, &nodelist);
+	override->snapshot.running_peers = find_running_peers(&override->snapshot, &nodelist);
 	override->self = vcs_json_int(override->snapshot.cluster, "local_node") ?: nodelist.self;
 	override->tie_breaker = vcs_json_int(override->snapshot.cluster, "tie_breaker") ?:
 				find_tie_breaker(&nodelist);
@@ -775,6 +807,7 @@ int override_verify_and_fence(struct vcsctl *ctl, const char *cluster, const uin
 	      verify_no_activity_then_fence(&override);
 	while (nr--)
 		target_free(override.targets[nr]);
+	json_decref(override.snapshot.running_peers);
 	json_decref(override.snapshot.journal_ids);
 	json_decref(override.snapshot.groups);
 	json_decref(override.snapshot.members);
