@@ -19,6 +19,8 @@
 #define SEND_BUFFER	(8 << 20)
 /* Limit for one call of ping_receive(), so that a flood on one link cannot starve the others. */
 #define RECEIVE_BUDGET	1024
+/* A slow link replies in a later round than it was pinged in, but is better than no link. */
+#define REPLY_AGE_MAX_ROUNDS	20
 
 /* An ICMP or ICMPv6 echo message. */
 struct ping {
@@ -121,7 +123,7 @@ uint64_t ping_receive(const struct ping_socket *sock, uint32_t round)
 			continue;
 		/* An IPv4 packet begins with its IP header. */
 		memcpy(&ping, packet + len - sizeof(ping), sizeof(ping));
-		if (ping.round == round && ping.peer < 64)
+		if (round - ping.round <= REPLY_AGE_MAX_ROUNDS && ping.peer < 64)
 			peers |= UINT64_C(1) << ping.peer;
 	}
 	return peers;

@@ -23,7 +23,10 @@ void ping_socket_close(struct ping_socket *sock);
  */
 void ping_send(const struct ping_socket *sock, const struct link_addr *to, uint32_t peer,
 	       uint32_t round);
-/* Read the queued replies without blocking. Returns a bitmap of the peers that answered @round. */
+/*
+ * Read the queued replies without blocking. Returns a bitmap of the peers that answered @round or a
+ * recent round.
+ */
 uint64_t ping_receive(const struct ping_socket *sock, uint32_t round);
 
 #endif
