@@ -268,6 +268,23 @@ bool link_interface_find(struct link_interface *interface, const struct link_add
 	return entry;
 }
 
+bool link_subnet_is_local(const struct link_addr *addr)
+{
+	struct link_interface interface;
+	struct ifaddrs *all, *entry;
+
+	if (getifaddrs(&all))
+		return true;
+	for (entry = all; entry; entry = entry->ifa_next) {
+		interface.addr = link_addr_from_sockaddr(entry->ifa_addr);
+		interface.netmask = link_addr_from_sockaddr(entry->ifa_netmask);
+		if (!(entry->ifa_flags & IFF_LOOPBACK) && link_subnet_contains(&interface, addr))
+			break;
+	}
+	freeifaddrs(all);
+	return entry;
+}
+
 bool link_subnet_contains(const struct link_interface *interface, const struct link_addr *peer)
 {
 	for (size_t i = 0; i < sizeof(peer->addr); i++)

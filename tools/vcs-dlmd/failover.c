@@ -200,8 +200,29 @@ static void clear_route_if_obsolete(const struct link_addr *addr)
 	failover_route_clear(addr);
 }
 
-static void set_local_link_address(unsigned int link, const struct link_addr *addr)
+/*
+ * The address may be missing from the interfaces, because some network managers assign an address
+ * only while the interface has carrier. But if this host has another address in that subnet, the
+ * nodelist is wrong, and the address may belong to another host.
+ */
+static bool host_owns_link0_address(const struct node_links *self)
 {
+	struct link_interface interface;
+
+	if (link_interface_find(&interface, &self->addr[0]))
+		return true;
+	if (link_subnet_is_local(&self->addr[0]))
+		return false;
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
+		if (link_interface_find(&interface, &self->addr[link]))
+			return true;
+	return false;
+}
+
+static void set_local_link_address(const struct node_links *self, unsigned int link)
+{
+	const struct link_addr *addr = &self->addr[link];
+
 	if (!link_addr_equal(addr, &local.addr[link])) {
 		ping_socket_close(&sockets[link]);
 		if (!link && local.addr[0].family)
@@ -210,7 +231,7 @@ static void set_local_link_address(unsigned int link, const struct link_addr *ad
 	}
 	if (!addr->family)
 		return;
-	if (!link)
+	if (!link && host_owns_link0_address(self))
 		failover_add_loopback_address(addr);
 	if (local.addr[0].family == AF_INET)
 		failover_relax_rp_filter(addr);
@@ -234,7 +255,7 @@ static void apply_config(void)
 			needed = self;
 	}
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
-		set_local_link_address(link, &needed->addr[link]);
+		set_local_link_address(needed, link);
 	/* Walk the kernel's routes, because a previous daemon may have left obsolete ones. */
 	failover_walk_routed_peers(clear_route_if_obsolete);
 	if (self && needed == &none)

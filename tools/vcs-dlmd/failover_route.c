@@ -230,10 +230,7 @@ static int change_loopback_address(int type, int flags, const struct link_addr *
 
 void failover_add_loopback_address(const struct link_addr *addr)
 {
-	struct link_interface interface;
-
-	if (link_interface_find(&interface, addr))
-		change_loopback_address(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, addr);
+	change_loopback_address(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, addr);
 }
 
 void failover_del_loopback_address(const struct link_addr *addr)

@@ -19,10 +19,7 @@ void failover_walk_routed_peers(void (*fn)(const struct link_addr *peer));
  */
 void failover_drop_queued_packets(const struct link_addr *local, const struct link_addr *peer);
 
-/*
- * Copy the local address @addr to the loopback interface, so that the DLM's connections survive
- * "ifdown". Does nothing unless another interface has the address.
- */
+/* Add @addr to the loopback interface, so that the DLM's connections survive "ifdown". */
 void failover_add_loopback_address(const struct link_addr *addr);
 void failover_del_loopback_address(const struct link_addr *addr);
 
