@@ -3,7 +3,11 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
+#include <linux/rtnetlink.h>
 #include <netdb.h>
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/socket.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <syslog.h>
@@ -246,6 +250,66 @@ const struct node_links *cluster_links_find(const struct cluster_links *links, u
 		if (links->nodes[i].nodeid == nodeid)
 			return &links->nodes[i];
 	return NULL;
+}
+
+bool link_is_only_working_link(const struct node_links *peer, unsigned int link)
+{
+	for (unsigned int other = 0; other < VCS_LINKS_MAX; other++)
+		if (other != link && peer->state[other] == VCS_LINK_UP)
+			return false;
+	return peer->state[link] == VCS_LINK_UP || peer->state[link] == VCS_LINK_UNSTABLE;
+}
+
+static int parse_route_gateway(struct nl_msg *msg, void *arg)
+{
+	const struct rtmsg *route = nlmsg_data(nlmsg_hdr(msg));
+	struct nlattr *same_family = nlmsg_find_attr(nlmsg_hdr(msg), sizeof(*route), RTA_GATEWAY);
+	struct nlattr *other_family = nlmsg_find_attr(nlmsg_hdr(msg), sizeof(*route), RTA_VIA);
+	struct link_addr *gateway = arg;
+
+	if (same_family) {
+		gateway->family = route->rtm_family;
+		nla_memcpy(&gateway->addr, same_family, link_addr_len(gateway));
+	} else if (other_family) {
+		const struct rtvia *via = nla_data(other_family);
+
+		gateway->family = via->rtvia_family;
+		memcpy(&gateway->addr, via->rtvia_addr, link_addr_len(gateway));
+	}
+	return NL_OK;
+}
+
+/* Like "ip route get ADDR ipproto tcp". Returns an unused address if there is no gateway. */
+static struct link_addr find_tcp_gateway(const struct link_addr *addr)
+{
+	struct rtmsg route = { .rtm_family = addr->family, .rtm_dst_len = 8 * link_addr_len(addr) };
+	struct nl_msg *msg = nlmsg_alloc_simple(RTM_GETROUTE, 0);
+	struct nl_sock *socket = nl_socket_alloc();
+	struct link_addr gateway = {};
+
+	if (msg && socket && !nl_connect(socket, NETLINK_ROUTE) &&
+	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, parse_route_gateway,
+				 &gateway) &&
+	    !nlmsg_append(msg, &route, sizeof(route), NLMSG_ALIGNTO) &&
+	    !nla_put(msg, RTA_DST, link_addr_len(addr), &addr->addr) &&
+	    !nla_put_u8(msg, RTA_IP_PROTO, IPPROTO_TCP) && nl_send_auto(socket, msg) >= 0)
+		nl_recvmsgs_default(socket);
+	nl_socket_free(socket);
+	nlmsg_free(msg);
+	return gateway;
+}
+
+unsigned int link_used_by_dlm(const struct node_links *peer)
+{
+	struct link_addr gateway;
+
+	if (!peer->addr[0].family)
+		return 0;
+	gateway = find_tcp_gateway(&peer->addr[0]);
+	for (unsigned int link = 1; link < VCS_LINKS_MAX && gateway.family; link++)
+		if (link_addr_equal(&gateway, &peer->addr[link]))
+			return link;
+	return 0;
 }
 
 bool link_interface_find(struct link_interface *interface, const struct link_addr *addr)

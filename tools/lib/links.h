@@ -64,6 +64,14 @@ bool cluster_links_update(struct cluster_links *links, struct vcs_client *client
 /* Returns the link addresses of node @nodeid, or NULL if the node is not in @links. */
 const struct node_links *cluster_links_find(const struct cluster_links *links, uint32_t nodeid);
 
+/* Returns true if the heartbeats of @peer arrive on @link, and on no other link that is up. */
+bool link_is_only_working_link(const struct node_links *peer, unsigned int link);
+/*
+ * Returns the link over which this host is routing the DLM's traffic to @peer. That is link 0
+ * unless vcs-dlmd has moved the traffic.
+ */
+unsigned int link_used_by_dlm(const struct node_links *peer);
+
 /* The network interface that has the local address of a link. */
 struct link_interface {
 	char name[IF_NAMESIZE];

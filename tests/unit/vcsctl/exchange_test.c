@@ -24,7 +24,8 @@
  */
 struct reply {
 	uint64_t items[6];
-	char version[32];
+	char version[31];
+	uint8_t needed_links;
 	char cluster[32];
 };
 
@@ -80,7 +81,7 @@ static struct packet make_valid_reply(uint64_t digest)
 		.from = network->peer, .tag = REPLY_TAG, .len = sizeof(struct reply),
 		.reply = {
 			.items[CONFIG_ITEM_KEY] = htobe64(digest),
-			.version = "1.2", .cluster = "alpha",
+			.version = "1.2", .needed_links = 5, .cluster = "alpha",
 		},
 	};
 }
@@ -117,6 +118,7 @@ static void only_first_reply_is_used(void **state)
 
 	assert_int_equal(peer->digest.items[CONFIG_ITEM_KEY], GOOD_DIGEST);
 	assert_string_equal(peer->digest.version, "1.2");
+	assert_int_equal(peer->needed_links, 5);
 }
 
 static void truncated_reply_is_ignored(void **state)
@@ -154,7 +156,7 @@ static void control_characters_in_peer_version_are_replaced(void **state)
 
 	memset(packet.reply.version, '\033', sizeof(packet.reply.version));
 	assert_string_equal(query_peer(&packet, 1)->digest.version,
-			    "???????????????????????????????");
+			    "??????????????????????????????");
 }
 
 /* The digest responder runs until the process exits, so this must be the last test. */

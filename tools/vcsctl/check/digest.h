@@ -17,7 +17,7 @@ enum config_item {
 	NR_CONFIG_ITEMS
 };
 
-#define DIGEST_VERSION_SIZE	32
+#define DIGEST_VERSION_SIZE	31
 #define DIGEST_NODES_MAX	REACH_MAX
 
 struct config_digest {

@@ -9,7 +9,8 @@
  * Pings need no additional port in the firewall and, unlike group messages, work before the join
  * and without quorum. No group is involved, so a stalled responder cannot block the cluster.
  * Replies can be forged, so the result is only informational. Only "vcsctl disk add" and
- * "vcsctl disk remove" act on the replies: they wait until all digests match.
+ * "vcsctl disk remove" act on the digests: they wait until all digests match. A reply also lists
+ * the links that the node needs, which "vcsctl link remove" refuses to remove.
  */
 #include <endian.h>
 #include <errno.h>
@@ -34,6 +35,7 @@
 struct digest_reply {
 	uint64_t items[NR_CONFIG_ITEMS];	/* big-endian */
 	char version[DIGEST_VERSION_SIZE];
+	uint8_t needed_links;
 	char cluster[VCS_NAME_MAX + 1];
 };
 
@@ -124,6 +126,7 @@ static void exchange_receive_reply(struct digest_exchange *exchange, int fd)
 		for (i = 0; i < NR_CONFIG_ITEMS; i++)
 			peer->digest.items[i] = be64toh(reply.items[i]);
 		strcpy(peer->digest.version, reply.version);
+		peer->needed_links = reply.needed_links;
 	}
 }
 
@@ -159,6 +162,21 @@ int digest_exchange_query(struct digest_exchange *exchange)
 	return 0;
 }
 
+unsigned int find_needed_links(struct vcs_client *client, const char *cluster)
+{
+	struct cluster_links links = {};
+	unsigned int needed = 0;
+
+	if (!cluster_links_update(&links, client, cluster))
+		return 0;
+	for (const struct node_links *peer = links.nodes; peer < links.nodes + links.nr; peer++) {
+		needed |= 1U << link_used_by_dlm(peer);
+		for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
+			needed |= link_is_only_working_link(peer, link) << link;
+	}
+	return needed;
+}
+
 /* State of the thread that answers digest queries. Only that thread uses it. */
 struct responder {
 	struct conf conf;
@@ -166,8 +184,8 @@ struct responder {
 	struct digest_exchange exchange;
 };
 
-static void responder_send_reply(const struct responder *responder, bool conf_valid,
-				 const struct sockaddr_storage *to)
+static void responder_send_reply(const struct responder *responder, struct vcs_client *client,
+				 bool conf_valid, const struct sockaddr_storage *to)
 {
 	struct digest_reply reply = { 0 };
 	struct config_digest digest;
@@ -177,6 +195,9 @@ static void responder_send_reply(const struct responder *responder, bool conf_va
 	for (i = 0; i < NR_CONFIG_ITEMS; i++)
 		reply.items[i] = htobe64(digest.items[i]);
 	strcpy(reply.version, digest.version);
+	/* Without nodes in NAME.conf, corosync manages the links. */
+	if (client && responder->conf.nr_nodes)
+		reply.needed_links = find_needed_links(client, responder->conf.cluster);
 	strcpy(reply.cluster, responder->conf.cluster);
 	tagged_ping_send(&responder->exchange.local_addr, to, PING_DIGEST_REPLY, &reply,
 			 sizeof(reply));
@@ -200,13 +221,13 @@ static void digest_responder_reply_to_query(struct responder *responder, int fd)
 	if (!access("/sys/cluster", F_OK))
 		vcs_client_open(&client, NULL);
 	digest_exchange_init(exchange, client, &responder->conf, responder->local);
-	vcs_client_close(client);
 	for (i = 0; i < exchange->nr; i++) {
 		if (ip_address_equal(&exchange->peers[i].addr, &from)) {
-			responder_send_reply(responder, conf_valid, &from);
-			return;
+			responder_send_reply(responder, client, conf_valid, &from);
+			break;
 		}
 	}
+	vcs_client_close(client);
 }
 
 static void *digest_responder_thread(void *responder)

@@ -10,6 +10,7 @@ struct digest_peer {
 	struct sockaddr_storage addr;
 	bool replied;
 	struct config_digest digest;	/* valid if @replied */
+	unsigned int needed_links;	/* the node's result of find_needed_links(), or 0 */
 };
 
 /* The nodes of a cluster, including the local node, sorted by node ID. */
@@ -29,6 +30,11 @@ void digest_exchange_init(struct digest_exchange *exchange, struct vcs_client *c
 			  const struct conf *conf, uint32_t local);
 /* Fetch the other nodes' digests, waiting up to two seconds. Returns 0 or a negative errno. */
 int digest_exchange_query(struct digest_exchange *exchange);
+/*
+ * Returns a bitmap of the links that this node cannot do without at the moment: the only working
+ * link from any peer, and any link that is carrying the DLM's traffic.
+ */
+unsigned int find_needed_links(struct vcs_client *client, const char *cluster);
 /* Start a thread that answers digest queries from other nodes. @local is this node's ID, or 0. */
 void digest_start_responder(const struct conf *conf, uint32_t local);
 

@@ -2,6 +2,7 @@
 /* vcsctl link add, link remove and cluster set: change a running cluster's network settings. */
 #include <linux/vcs_reserve.h>
 #include <string.h>
+#include "vcsctl/check/exchange.h"
 #include "vcsctl/probe.h"
 #include "nodelist.h"
 
@@ -152,16 +153,6 @@ static unsigned int ping_node_on_all_links(const struct nodelist_entry *node)
 	return replied;
 }
 
-static bool is_only_working_link(const struct nodelist_entry *node, unsigned int link)
-{
-	enum vcs_link_state state = node->links.state[link];
-
-	for (unsigned int other = 0; other < VCS_LINKS_MAX; other++)
-		if (other != link && node->links.state[other] == VCS_LINK_UP)
-			return false;
-	return state == VCS_LINK_UP || state == VCS_LINK_UNSTABLE;
-}
-
 static int refuse_to_remove_last_link(struct change *change, uint32_t nodeid, unsigned int link)
 {
 	return vcsctl_fail(VCSCTL_ERROR,
@@ -184,13 +175,43 @@ static int check_another_link_works(struct change *change, unsigned int link)
 	return VCSCTL_OK;
 }
 
+/*
+ * Fail if any node needs @link, for reasons that only that node can see: a fault between two other
+ * nodes, or a firewall that blocks only the DLM on the other links.
+ */
+static int check_no_node_needs_link(struct change *change, unsigned int link)
+{
+	struct vcs_client *client = change->ctl->client;
+	struct digest_exchange exchange;
+	struct digest_peer *peer;
+	int err;
+
+	digest_exchange_init(&exchange, client, &change->conf, change->nodelist.self);
+	err = digest_exchange_query(&exchange);
+	if (err)
+		return vcsctl_fail(VCSCTL_ERROR, "cannot query the members: %s", strerror(-err));
+	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++) {
+		if (peer->nodeid == exchange.local)
+			peer->needed_links = find_needed_links(client, change->conf.cluster);
+		else if (!peer->replied && node_is_in_view(change, peer->nodeid))
+			fprintf(stderr,
+				"warning: cannot check whether %s needs link %u, because it does not reply on link 0\n",
+				get_node_label(change, peer->nodeid), link);
+		if (peer->needed_links & 1U << link)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "refused: %s needs link %u for heartbeats or lock traffic, so removing the link could cause a node to be fenced; run \"vcsctl check\" on that node",
+					   get_node_label(change, peer->nodeid), link);
+	}
+	return VCSCTL_OK;
+}
+
 static int remove_link_from_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const unsigned int *link = arg;
 	struct nodelist_entry *node;
 
 	nodelist_for_each(node, nodelist) {
-		if (is_only_working_link(node, *link))
+		if (link_is_only_working_link(&node->links, *link))
 			return refuse_to_remove_last_link(change, node->nodeid, *link);
 		node->links.addr[*link] = (struct link_addr){ 0 };
 	}
@@ -224,6 +245,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 				  change.conf.cluster, link);
 	else
 		ret = check_another_link_works(&change, link) ?:
+		      check_no_node_needs_link(&change, link) ?:
 		      nodelist_change_apply(&change, remove_link_from_nodelist, &link);
 	if (!ret) {
 		change_printf(&change, "Removed link %u from %s.\n", link, change.conf.cluster);
@@ -237,8 +259,8 @@ const struct vcsctl_cmd cmd_link_remove = {
 	.args = "[CLUSTER] LINK",
 	.summary = "remove a redundant link from a running cluster",
 	.options =
-"LINK is 1, 2 or 3. The command fails unless another link works between this node\n"
-"and each other node. Check the other paths with \"vcsctl link list\" on each node.\n"
+"LINK is 1, 2 or 3. The command fails if the link is the only working link between\n"
+"two nodes, or if it is carrying the DLM's traffic.\n"
 "\n",
 	.run = link_remove_main,
 };
