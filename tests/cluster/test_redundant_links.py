@@ -16,7 +16,8 @@ BATCH = 100
 # A fault lasts much longer than both the failure timeout and the longest acceptable stall.
 FAULT_SECONDS = 2.5
 STALL_LIMIT = 1
-SHOW_FAILOVER_STATE = ('ip route show table 21064; ip rule | grep 21064; '
+# The table does not exist until its first route is added.
+SHOW_FAILOVER_STATE = ('ip route show table 21064 2>/dev/null; ip rule | grep 21064; '
                        'ip address show lo | grep 10.77; :')
 
 
@@ -173,12 +174,11 @@ def test_reload_right_after_a_link_is_removed_leaves_no_route(lab):
     """The old vcs-dlmd exits before it sees the link's removal. The new one never sees the link."""
     cluster = configuration.start_cluster(lab)
     mount_and_write(cluster)
-    with link_faults.whole_switch(lab, None, 0):
-        lab.sleep(FAULT_SECONDS)
-    lab.poll(lambda: all(set(link_states(node).values()) == {'up'} for node in cluster),
-             what='the links to be up')
     assert lab.hosts[2].run(SHOW_FAILOVER_STATE)
     lab.hosts[1].run('exec vcsctl link remove 1')
+    # These are the route and the rule of a failover that coincides with the removal.
+    lab.hosts[2].run('ip route add 10.77.0.1 via 10.88.0.1 table 21064 proto static && '
+                     'ip rule add priority 21064 to 10.77.0.1 ipproto 6 lookup 21064')
     gfs2.reload_dlmd(cluster[2])
     lab.poll(lambda: not any(lab.run_on_all(SHOW_FAILOVER_STATE).values()),
              what='the routes to be deleted')
@@ -238,6 +238,91 @@ def test_links_are_reported_added_and_removed_online(lab):
     # The DLM's IPv4 packets now use an IPv6 gateway.
     assert lab.meets_time_limit(measure_stall(filesystem, link_faults.whole_switch, None, 0),
                                 STALL_LIMIT)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(software=nft.SOFTWARE)
+def test_link_that_carries_the_dlm_cannot_be_removed(lab):
+    """All links are up, but a firewall blocks the DLM from node 3 to node 2 on link 0."""
+    cluster = configuration.start_cluster(lab)
+    filesystem = mount_and_write(cluster)
+    since = lab.cursor()
+    nft.add_firewall(lab.hosts[2], 'input', 'iifname eth0 ip saddr 10.77.0.3 tcp dport 21064 drop',
+                     'iifname eth0 ip saddr 10.77.0.3 tcp sport 21064 drop')
+    lab.wait_for("link 0 does not carry the DLM's traffic to node 2", 3, 'dlmd', since)
+    filesystem.write_on_all()
+    assert "node2     the DLM's traffic has failed over to link 1" in cluster[3].vcsctl('check')[1]
+    assert 'failed over' not in cluster[1].vcsctl('check')[1]
+    for nodeid in 1, 3:
+        cluster[nodeid].vcsctl_must_fail('link remove 1', 'needs link 1')
+
+    nft.remove_firewall(lab.hosts[2])
+    for node in cluster:
+        gfs2.reload_dlmd(node)
+    lab.poll(lambda: cluster[1].vcsctl('link remove 1')[0] == 0, what='the link to be removed')
+    filesystem.write_on_all()
+
+
+@pytest.mark.lab(dlm=False)
+def test_only_link_between_two_other_nodes_cannot_be_removed(lab):
+    cluster = configuration.start_cluster(lab)
+    lab.network.set_loss({(2, 3): 1, (3, 2): 1}, 0)
+    lab.poll(lambda: link_states(cluster[2])[3, 0] == 'down', what='link 0 to be down')
+    cluster[1].vcsctl_must_fail('link remove 1', 'node2 needs link 1')
+
+
+@pytest.mark.slow
+def test_dlm_fails_over_to_a_slow_link(lab):
+    """The replies on link 1 take longer than a ping round."""
+    filesystem = mount_and_write(configuration.start_cluster(lab))
+    lab.hosts[3].run('exec tc qdisc add dev eth1 root netem delay 60ms')
+    since = lab.cursor()
+    with link_faults.silent(lab, 3, 0):
+        lab.wait_for('traffic to node 3 has moved from link 0 to link 1', 1, 'dlmd', since, 10)
+        filesystem.write_on_all()
+    assert not lab.events.find('^off', source='power', since=since)
+
+
+@pytest.mark.slow
+def test_node_without_its_link_0_address_can_mount(lab):
+    """Some network managers do not assign an address to an interface without carrier."""
+    cluster = Cluster(lab)
+    cluster.form()
+    lab.hosts[3].run('ip address flush dev eth0 && ip link set eth0 down')
+    mount_and_write(cluster).write_on_all()
+
+
+def test_added_links_take_over_in_turn(lab):
+    """Links 2 and 3 are added online. The other links then fail, until only link 3 is left."""
+    def wait_for_route(via):
+        lab.poll(lambda: f'10.77.0.2 via {via} ' in first.run(SHOW_FAILOVER_STATE),
+                 what=f'the route via {via}')
+        filesystem.write_on_all()
+
+    def drop_subnet(subnet):
+        lab.run_on_all(f'exec ip route add blackhole {subnet}.0/25')
+
+    cluster = configuration.start_cluster(lab)
+    filesystem, first = mount_and_write(cluster), lab.hosts[1]
+    for subnet in '10.89.0', '10.90.0':
+        lab.run_on_all(f'exec ip address add {subnet}.$NODEID/24 dev eth1')
+        first.run('exec vcsctl link add ' + ' '.join(f'node{n}={subnet}.{n}' for n in lab.nodeids))
+    lab.poll(lambda: all(set(link_states(node).values()) == {'up'} for node in cluster),
+             what='the links to be up')
+    since = lab.cursor()
+    with link_faults.whole_switch(lab, None, 0):
+        wait_for_route('10.88.0.2')
+        drop_subnet('10.88.0')
+        wait_for_route('10.89.0.2')
+        drop_subnet('10.89.0')
+        wait_for_route('10.90.0.2')
+        # A network manager deletes the routes.
+        first.run('exec ip route flush table 21064')
+        wait_for_route('10.90.0.2')
+        assert 'inet 10.77.0.1/32' in first.run('exec ip address show lo')
+        lab.poll(lambda: link_states(cluster[1])[2, 2] == 'down', what='link 2 to be down')
+        cluster[1].vcsctl_must_fail('link remove 3', 'link 3 is the only working link')
+    assert not lab.events.find('"event":"(suspect|view)"', source='monitor', since=since)
 
 
 @pytest.mark.slow
@@ -471,6 +556,7 @@ def test_failure_timeout_can_be_changed_online(lab):
     cluster = configuration.start_cluster(lab)
     cluster[1].vcsctl_must_fail('cluster set failure_timeout=200', 'at least three heartbeat')
     lab.hosts[1].run('exec vcsctl cluster set failure_timeout=4000')
+    assert cluster[1].query('status')['failure_timeout_ms'] == 4000
     assert 3.8 < time_to_suspect(1, 3) < 4.3
 
     lab.boot(3)

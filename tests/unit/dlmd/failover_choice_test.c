@@ -76,6 +76,16 @@ static void test_most_reliable_link_is_chosen(void **state)
 	assert_int_equal(run_probe_rounds(&choice, LINK1 | LINK2, 1), 2);
 }
 
+static void test_link_without_a_reply_is_never_chosen(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	/* Link 2 has the best record, but fails together with link 0. */
+	assert_int_equal(run_probe_rounds(&choice, LINK0 | LINK2, 1), 0);
+	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 0);
+	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 1);
+}
+
 static void test_link_is_kept_if_peer_replies_on_no_link(void **state)
 {
 	struct failover_choice choice = { 0 };
@@ -167,6 +177,7 @@ int main(void)
 		cmocka_unit_test(test_no_failback_to_a_flapping_link),
 		cmocka_unit_test(test_one_lost_probe_does_not_select_a_worse_link),
 		cmocka_unit_test(test_most_reliable_link_is_chosen),
+		cmocka_unit_test(test_link_without_a_reply_is_never_chosen),
 		cmocka_unit_test(test_link_is_kept_if_peer_replies_on_no_link),
 		cmocka_unit_test(test_one_lost_probe_does_not_select_link_that_blocks_tcp),
 		cmocka_unit_test(test_no_failback_to_a_link_that_blocks_tcp),
