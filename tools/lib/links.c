@@ -252,6 +252,14 @@ const struct node_links *cluster_links_find(const struct cluster_links *links, u
 	return NULL;
 }
 
+bool peer_is_sending_heartbeats(const struct node_links *peer)
+{
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
+		if (peer->state[link] != VCS_LINK_UNKNOWN)
+			return true;
+	return false;
+}
+
 bool link_is_only_working_link(const struct node_links *peer, unsigned int link)
 {
 	for (unsigned int other = 0; other < VCS_LINKS_MAX; other++)

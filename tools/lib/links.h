@@ -64,6 +64,8 @@ bool cluster_links_update(struct cluster_links *links, struct vcs_client *client
 /* Returns the link addresses of node @nodeid, or NULL if the node is not in @links. */
 const struct node_links *cluster_links_find(const struct cluster_links *links, uint32_t nodeid);
 
+/* Returns true if the heartbeats of @peer are arriving on any link. */
+bool peer_is_sending_heartbeats(const struct node_links *peer);
 /* Returns true if the heartbeats of @peer arrive on @link, and on no other link that is up. */
 bool link_is_only_working_link(const struct node_links *peer, unsigned int link);
 /*

@@ -25,6 +25,9 @@ static char agent_runs[256];
 static json_t *groups, *members;
 static struct nodelist kernel_nodelist;
 static bool is_quorate;
+static const char *cluster_state;
+/* The peers whose disk heartbeats the last journal watch was told to ignore, as a bitmap. */
+static unsigned int ignored_peers;
 static int failure_timeout_ms;
 /* The ID of the node that replies to pings, and of the node that sends packets; 0 for none. */
 static uint32_t pinged_node, sending_node;
@@ -42,8 +45,8 @@ json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char 
 
 json_t *__wrap_vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
 {
-	return json_pack("{s:i, s:b, s:i, s:i, s:i}", "local_node", 1, "quorate", is_quorate,
-			 "expected_votes", 3, "quorum", 2,
+	return json_pack("{s:i, s:b, s:i, s:i, s:s, s:i}", "local_node", 1, "quorate", is_quorate,
+			 "expected_votes", 3, "quorum", 2, "state", cluster_state,
 			 "failure_timeout_ms", failure_timeout_ms);
 }
 
@@ -82,6 +85,13 @@ int __wrap_poll(struct pollfd *fds, nfds_t nr, int timeout)
 int __wrap_journal_activity_find(const struct journal_watch *watch,
 				 struct journal_activity *activity)
 {
+	const json_t *peer;
+	size_t i;
+
+	ignored_peers = 0;
+	if (watch->snapshot)
+		json_array_foreach(watch->snapshot->running_peers, i, peer)
+			ignored_peers |= 1U << json_integer_value(peer);
 	*activity = (struct journal_activity){ 0 };
 	if (watch->found)
 		json_object_set_new(watch->found, "visible", json_true());
@@ -251,6 +261,28 @@ static int verify_two_nodes_off(const char *left, const char *right)
 	return override_verify_and_fence(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
 }
 
+/* Node 4 was missing when quorum was forced. Nodes 2 and 3 have just sent heartbeats. */
+static void joining_node_ignores_disk_heartbeats_only_of_other_running_peers(void **state)
+{
+	kernel_nodelist.nr = 3;
+	for (uint32_t i = 0; i < 3; i++)
+		kernel_nodelist.nodes[i] = (struct nodelist_entry){
+			.nodeid = i + 2, .family = AF_INET, .addr.s6_addr = { i + 2 },
+			.links.state[0] = i < 2 ? VCS_LINK_UP : VCS_LINK_UNKNOWN,
+		};
+	cluster_state = "joining";
+	verify_node_is_off("off", "off", "");
+	assert_int_equal(ignored_peers, 0);
+
+	kernel_nodelist.nodes[2].outdated = true;
+	verify_node_is_off("off", "off", "");
+	assert_int_equal(ignored_peers, 1 << 2);
+
+	cluster_state = "member";
+	verify_node_is_off("off", "off", "");
+	assert_int_equal(ignored_peers, 0);
+}
+
 static void journal_watch_is_short_only_if_all_nodes_are_verified_off(void **state)
 {
 	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
@@ -383,6 +415,7 @@ static void override_is_refused_if_live_peer_may_be_storage_fenced(void **state)
 
 static int reset_cluster(void **state)
 {
+	cluster_state = "member";
 	memset(&kernel_nodelist, 0, sizeof(kernel_nodelist));
 	is_quorate = true;
 	distrusted_device = "";
@@ -414,6 +447,7 @@ int main(void)
 		TEST(disk_access_is_required_only_for_gfs2_lockspaces),
 		TEST(override_warns_vcs_dlm_lacks_disk_heartbeats),
 		TEST(journal_watch_is_short_only_if_all_nodes_are_verified_off),
+		TEST(joining_node_ignores_disk_heartbeats_only_of_other_running_peers),
 		TEST(killed_agent_does_not_verify_power_off),
 		TEST(override_is_refused_if_any_device_stays_on),
 		TEST(inquorate_node_does_not_power_off_a_possible_majority),

@@ -108,10 +108,10 @@ static uint32_t find_tie_breaker(const struct nodelist *nodelist)
 	return votes > 2 ? lowest : 0;
 }
 
-static bool node_is_sending_heartbeats(const struct nodelist_entry *node)
+static bool node_is_declared_off(const struct override *override, uint32_t nodeid)
 {
-	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
-		if (node->links.state[link] != VCS_LINK_UNKNOWN)
+	for (size_t i = 0; i < override->nr_nodes; i++)
+		if (override->nodes[i].nodeid == nodeid)
 			return true;
 	return false;
 }
@@ -120,21 +120,25 @@ static bool node_is_sending_heartbeats(const struct nodelist_entry *node)
  * After a forced quorum, a booting node may need confirmations before it can join the running
  * cluster (safety.rst, T5). It has no view yet, so only their heartbeats identify the members.
  * Returns an array with the IDs of these nodes, or NULL in any other situation.
+ *
+ * The array never includes a node that is declared off. Such a node may have been cut off from the
+ * network a moment ago, and its disk heartbeat is then the only sign that it is running.
  */
-static json_t *find_running_peers(const struct cluster_snapshot *snapshot,
-				  const struct nodelist *nodelist)
+static json_t *find_running_peers(const struct override *override, const struct nodelist *nodelist)
 {
+	const char *state = vcs_json_str(override->snapshot.cluster, "state");
 	const struct nodelist_entry *node;
 	bool quorum_was_forced = false;
 	json_t *peers;
 
 	nodelist_for_each(node, nodelist)
 		quorum_was_forced |= node->outdated;
-	if (!quorum_was_forced || strcmp(vcs_json_str(snapshot->cluster, "state"), "joining"))
+	if (!quorum_was_forced || strcmp(state, "joining"))
 		return NULL;
 	peers = json_array();
 	nodelist_for_each(node, nodelist)
-		if (node_is_sending_heartbeats(node))
+		if (peer_is_sending_heartbeats(&node->links) &&
+		    !node_is_declared_off(override, node->nodeid))
 			json_array_append_new(peers, json_integer(node->nodeid));
 	return peers;
 }
@@ -163,7 +167,6 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 	override->snapshot.groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, conf->cluster, &e);
 	override->snapshot.journal_ids = journal_ids_query();
 	nodelist_get(ctl, conf->cluster, &nodelist);
-	override->snapshot.running_peers = find_running_peers(&override->snapshot, &nodelist);
 	override->self = vcs_json_int(override->snapshot.cluster, "local_node") ?: nodelist.self;
 	override->tie_breaker = vcs_json_int(override->snapshot.cluster, "tie_breaker") ?:
 				find_tie_breaker(&nodelist);
@@ -189,6 +192,7 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 				"%s: the network is NOT checked for signs that the node is running, because %s has no address for it\n",
 				override_get_node_label(override, node->nodeid), conf->path);
 	}
+	override->snapshot.running_peers = find_running_peers(override, &nodelist);
 	nodelist_free(&nodelist);
 	return VCSCTL_OK;
 }
