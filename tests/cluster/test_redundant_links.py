@@ -263,6 +263,20 @@ def test_link_that_carries_the_dlm_cannot_be_removed(lab):
     filesystem.write_on_all()
 
 
+@pytest.mark.slow
+def test_failover_route_to_a_dead_node_does_not_block_a_link_removal(lab):
+    cluster = configuration.start_cluster(lab)
+    gfs2.start_dlmd(cluster)
+    since = lab.cursor()
+    with link_faults.silent(lab, 3, 0):
+        for nodeid in 1, 2:
+            lab.wait_for('traffic to node 3 has moved', nodeid, 'dlmd', since)
+        lab.hosts[3].kill()
+        cluster.wait_members([1, 2])
+    assert 'failed over' not in cluster[1].vcsctl('check')[1]
+    lab.hosts[1].run('exec vcsctl link remove 1')
+
+
 @pytest.mark.lab(dlm=False)
 def test_only_link_between_two_other_nodes_cannot_be_removed(lab):
     cluster = configuration.start_cluster(lab)
@@ -272,14 +286,18 @@ def test_only_link_between_two_other_nodes_cannot_be_removed(lab):
 
 
 @pytest.mark.slow
-def test_dlm_fails_over_to_a_slow_link(lab):
+@pytest.mark.lab(software=nft.SOFTWARE)
+@pytest.mark.parametrize('dropped', ['iifname eth0', 'iifname eth0 tcp dport 21064'],
+                         ids=['everything', 'only-dlm'])
+def test_dlm_fails_over_to_a_slow_link(lab, dropped):
     """The replies on link 1 take longer than a ping round."""
     filesystem = mount_and_write(configuration.start_cluster(lab))
     lab.hosts[3].run('exec tc qdisc add dev eth1 root netem delay 60ms')
     since = lab.cursor()
-    with link_faults.silent(lab, 3, 0):
-        lab.wait_for('traffic to node 3 has moved from link 0 to link 1', 1, 'dlmd', since, 10)
-        filesystem.write_on_all()
+    nft.add_firewall(lab.hosts[3], 'input', f'{dropped} drop')
+    lab.wait_for('traffic to node 3 has moved from link 0 to link 1', source='dlmd', since=since,
+                 timeout=10)
+    filesystem.write_on_all()
     assert not lab.events.find('^off', source='power', since=since)
 
 
@@ -292,11 +310,23 @@ def test_node_without_its_link_0_address_can_mount(lab):
     mount_and_write(cluster).write_on_all()
 
 
+@pytest.mark.slow
+def test_dlmd_does_not_claim_an_address_after_the_host_was_renumbered(lab):
+    """Another host may have the old address, and this host would answer ARP requests for it."""
+    cluster = Cluster(lab)
+    cluster.form()
+    host, since = lab.hosts[3], lab.cursor()
+    host.run('ip address flush dev eth0 && ip address add 10.77.0.33/24 dev eth0')
+    gfs2.start_dlmd(cluster)
+    lab.wait_for('traffic to node 1 has moved', 3, 'dlmd', since)
+    assert '10.77.0.3/32' not in host.run('exec ip address show lo')
+
+
 def test_added_links_take_over_in_turn(lab):
     """Links 2 and 3 are added online. The other links then fail, until only link 3 is left."""
     def wait_for_route(via):
-        lab.poll(lambda: f'10.77.0.2 via {via} ' in first.run(SHOW_FAILOVER_STATE),
-                 what=f'the route via {via}')
+        lab.poll(lambda: f'10.77.0.2 via {via} ' in first.run(SHOW_FAILOVER_STATE), 10,
+                 f'the route via {via}')
         filesystem.write_on_all()
 
     def drop_subnet(subnet):

@@ -170,6 +170,9 @@ unsigned int find_needed_links(struct vcs_client *client, const char *cluster)
 	if (!cluster_links_update(&links, client, cluster))
 		return 0;
 	for (const struct node_links *peer = links.nodes; peer < links.nodes + links.nr; peer++) {
+		/* The route to a failed peer stays until that peer returns. */
+		if (!peer_is_sending_heartbeats(peer))
+			continue;
 		needed |= 1U << link_used_by_dlm(peer);
 		for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 			needed |= link_is_only_working_link(peer, link) << link;

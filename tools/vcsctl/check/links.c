@@ -134,6 +134,23 @@ static int link0_mtu(const struct check *check)
 	return atoi(mtu);
 }
 
+/* The probes of the DLM's port follow the DLM's route, so they miss a firewall on link 0. */
+static void check_dlm_uses_link_0(struct check *check, uint32_t nodeid)
+{
+	const struct conf_node *node = conf_node(check->conf, nodeid);
+	struct node_links peer = {};
+	unsigned int link;
+
+	if (!node)
+		return;
+	memcpy(peer.addr, node->links, sizeof(peer.addr));
+	link = link_used_by_dlm(&peer);
+	if (link)
+		check_report(check, CHECK_WARN, node_label_for_report(check, nodeid),
+			     "the DLM's traffic has failed over to link %u. If link 0 has been up for over a minute, open TCP port %d on it and run \"systemctl reload vcs-dlmd@%s\"",
+			     link, REACH_PORT, check->conf->cluster);
+}
+
 /*
  * Report the state of the links from @node to this node. If all link states are unknown, print
  * nothing: @node is down, and other checks report that.
@@ -181,20 +198,8 @@ static void check_links_from_node(struct check *check, const json_t *node)
 			     "shares only one link with this node; add the missing addresses with \"vcsctl link add\"");
 	else if (nr_up && !nr_faulty)
 		check_report(check, CHECK_OK, name, "%u links are up", nr_up);
-}
-
-/* The probes of the DLM's port follow the DLM's route, so they miss a firewall on link 0. */
-static void check_dlm_uses_link_0(struct check *check, const struct conf_node *node)
-{
-	struct node_links peer = {};
-	unsigned int link;
-
-	memcpy(peer.addr, node->links, sizeof(peer.addr));
-	link = link_used_by_dlm(&peer);
-	if (link)
-		check_report(check, CHECK_WARN, node_label_for_report(check, node->nodeid),
-			     "the DLM's traffic has failed over to link %u. If link 0 has been up for over a minute, open TCP port %d on it and run \"systemctl reload vcs-dlmd@%s\"",
-			     link, REACH_PORT, check->conf->cluster);
+	if (nr_up || nr_faulty)
+		check_dlm_uses_link_0(check, vcs_json_int(node, "nodeid"));
 }
 
 /*
@@ -230,6 +235,4 @@ void check_links(struct check *check)
 	check_local_interfaces(check);
 	json_array_foreach(check->nodes, i, node)
 		check_links_from_node(check, node);
-	for (i = 0; i < check->conf->nr_nodes; i++)
-		check_dlm_uses_link_0(check, &check->conf->nodes[i]);
 }
