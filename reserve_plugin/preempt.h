@@ -72,7 +72,10 @@ bool reserve_preempt_needs_read_keys(const struct reserve_preempt *op, u32 disk)
 bool reserve_preempt_advance_with_key(struct reserve_preempt *op, u32 disk, u64 key);
 void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 disk, bool aborted);
 bool reserve_preempt_is_done(const struct reserve_preempt *op);
-/* Return true if all disks have been read, and the victim's key is missing or ambiguous. */
+/*
+ * Return true if the keys of all disks have been read, and the victim has no key on one of these
+ * disks, or has more than one distinct key across them.
+ */
 bool reserve_preempt_has_failed(const struct reserve_preempt *op);
 
 #endif

@@ -288,7 +288,7 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		sm->detect.lost &= ~cman_bit(from->index);
 }
 
-void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
+void cman_detect_handle_nodelist_change(struct cman_sm *sm, cman_set renumbered)
 {
 	struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 	u32 i;
@@ -324,7 +324,7 @@ void cman_detect_set_learned_slot(struct cman_sm *sm, u32 index, u64 slot)
 	member->slot = max_t(u64, member->slot, slot);
 }
 
-void cman_detect_view_changed(struct cman_sm *sm)
+void cman_detect_handle_view_change(struct cman_sm *sm)
 {
 	u32 i;
 

@@ -89,7 +89,7 @@ static void sm_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *node
 
 	cman_admit_forget_joiners(sm, renumbered);
 	cman_members_set_nodelist(sm, nodes);
-	cman_detect_nodelist_changed(sm, renumbered);
+	cman_detect_handle_nodelist_change(sm, renumbered);
 	cman_bootstrap_reset(sm, 0);
 	cman_log(sm, CMAN_LOG_NODELIST, sm->self, nodes->version, cman_set_to_u64(sm->eligible));
 }
@@ -162,7 +162,7 @@ static void sm_install_view(struct cman_sm *sm)
 	cman_consensus_view_changed(sm);
 	cman_leave_view_changed(sm);
 	cman_recover_view_changed(sm);
-	cman_detect_view_changed(sm);
+	cman_detect_handle_view_change(sm);
 	cman_admit_view_changed(sm);
 	cman_agreed_view_changed(sm);
 	if (cman_is_member(sm, sm->self, sm->incarnation))

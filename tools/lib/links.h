@@ -84,7 +84,10 @@ struct link_interface {
  * Finds the local interface, other than loopback, that has @addr. Returns false if there is none.
  */
 bool link_interface_find(struct link_interface *interface, const struct link_addr *addr);
-/* Returns false only if no interface, other than loopback, is in the subnet of @addr. */
+/*
+ * Returns true if @addr is in the subnet of an interface other than loopback. Also returns true if
+ * the interfaces cannot be listed.
+ */
 bool link_subnet_is_local(const struct link_addr *addr);
 /* Returns true if @peer is in the subnet of @interface, so that no router is in between. */
 bool link_subnet_contains(const struct link_interface *interface, const struct link_addr *peer);

@@ -190,7 +190,7 @@ static bool check_older_members_have_keys(struct attempt *attempt)
 static bool wait_for_majority_confirmation(struct attempt *attempt, int device,
 					   unsigned long command)
 {
-	/* Round up, so that age_ms never exceeds the real time since the disk last replied. */
+	/* Round the time of the disk's last reply up, so that age_ms is rounded down. */
 	uint64_t replied_ms = now_ms() + 1;
 	struct vcs_reserve_path arg = {
 		.disk_id = attempt->disk->id,

@@ -59,8 +59,7 @@ static int put_membership_change(struct sk_buff *skb, const struct vcs_change *c
 	return err;
 }
 
-static int put_members_from_last_start_cb(struct sk_buff *skb,
-					  const struct vcs_user_last_start *last)
+static int put_last_start_members(struct sk_buff *skb, const struct vcs_user_last_start *last)
 {
 	int err = vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, last->recovery_seq);
 	struct nlattr *nest;
@@ -139,7 +138,7 @@ static int attach_client_and_fill_reply(struct vcs_cluster *cluster, struct sk_b
 	/* The reply buffer is large enough, so adding these attributes cannot fail. */
 	err = vcs_nl_put_u64(reply, VCS_A_COOKIE, cookie);
 	if (!err)
-		err = put_members_from_last_start_cb(reply, last);
+		err = put_last_start_members(reply, last);
 	genlmsg_end(reply, hdr);
 	return err;
 }

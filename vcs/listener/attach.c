@@ -116,8 +116,8 @@ static int listener_attach_locked(struct vcs_listener_state *st, struct vcs_clus
 	cluster->listeners->nr_stateful += !vcs_is_observer(st);
 	st->number = ++cluster->listeners->nr_registered;
 	listener_insert_locked(st);
-	vcs_log(cluster, VCS_LOG_LISTENER, 0, 0, "listener %s registered at level %s", st->name,
-		vcs_listener_level_str(st->level));
+	vcs_log(cluster, VCS_LOG_LISTENER, 0, 0, "listener %s registered (recovery level: %s)",
+		st->name, vcs_listener_level_str(st->level));
 	vcs_listener_set_phase_locked(st, vcs_is_observer(st) ? VCS_PHASE_RUNNING :
 								VCS_PHASE_BLOCKED);
 	vcs_schedule_sysfs_sync(cluster);

@@ -758,7 +758,7 @@ static int refuse_if_maybe_storage_fenced(const struct override *override)
 	if (!found)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: %s holds DLM locks, but the missing nodes might have storage-fenced it and recovered those locks. Reboot that node before you restore its disk access, then repeat this command",
+			   "refused: %s might hold stale DLM locks, because the missing nodes might have fenced it from the storage and recovered its locks. Reboot that node, and only then restore its disk access. Then repeat this command",
 			   override_get_node_label(override, found));
 }
 
