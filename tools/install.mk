@@ -7,7 +7,8 @@ LIBDIR ?= $(PREFIX)/lib
 UNITDIR ?= /lib/systemd/system
 UDEVDIR ?= /lib/udev/rules.d
 
-version := $(shell sed -n 's/.*VCS_VERSION "\(.*\)"/\1/p' $(top)/include/vcs_version.h)
+# pkg-config sorts a release candidate before its release only if the version has a tilde.
+version := $(subst -,~,$(shell sed -n 's/.*VCS_VERSION "\(.*\)"/\1/p' $(top)/include/vcs_version.h))
 sbin := $(DESTDIR)$(PREFIX)/sbin
 man := $(DESTDIR)$(PREFIX)/share/man
 doc := $(DESTDIR)$(PREFIX)/share/doc/vcs
