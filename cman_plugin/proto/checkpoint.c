@@ -351,7 +351,7 @@ static enum cman_drop restore_member_state(struct cman_sm *sm, struct cman_reade
 	sm->paxos.leader.ballot_nr = acceptor->promised >> 32;
 	sm->agreed.next_seq = cman_member_entry(sm, sm->self)->msg_seq + 1;
 	sm->quorate.last_ms = sm->now;
-	cman_detect_handle_view_change(sm);
+	cman_detect_view_changed(sm);
 	cman_for_each(i, sm->all)
 		sm->detect.peers[i].unreported = true;
 	return CMAN_DROP_NONE;

@@ -182,7 +182,6 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 	track->origin = msg->origin;
 	track->version = msg->version;
 	track->stored = msg->stored;
-	track->nodelist_format = msg->nodelist_format;
 	mismatch = cman_options_find_mismatch(&sm->options, &msg->options);
 	/*
 	 * During a nodelist change, it is normal for a peer to have another version of our
@@ -324,7 +323,7 @@ void cman_detect_set_learned_slot(struct cman_sm *sm, u32 index, u64 slot)
 	member->slot = max_t(u64, member->slot, slot);
 }
 
-void cman_detect_handle_view_change(struct cman_sm *sm)
+void cman_detect_view_changed(struct cman_sm *sm)
 {
 	u32 i;
 

@@ -48,7 +48,7 @@ void cman_detect_mark_disconnected(struct cman_sm *sm, cman_set nodes);
 void cman_detect_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
 /* Restart the heartbeat timeout of every member of the new view. */
-void cman_detect_handle_view_change(struct cman_sm *sm);
+void cman_detect_view_changed(struct cman_sm *sm);
 /*
  * Update the peer state for a new nodelist. @renumbered is the set of indexes that now refer to a
  * different node.

@@ -102,13 +102,6 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
 
 	if (quorate != sm->quorate.is_quorate)
 		return quorate;
-	/*
-	 * A node that is running an older release reports no votes in its HELLO, and never leaves
-	 * its cluster because of a conflict. If both clusters are quorate, this node must therefore
-	 * be the one to leave.
-	 */
-	if (quorate && !msg->votes)
-		return true;
 	if (msg->votes != sm->quorate.votes)
 		return msg->votes > sm->quorate.votes;
 	return memcmp(&msg->uuid, &sm->state.uuid, sizeof(msg->uuid)) < 0;

@@ -255,16 +255,6 @@ static void decode_votes_before_forced_quorum(struct cman_reader *r, struct cman
 		nodes->node[i].base_votes = cman_get_varint(r, CMAN_VOTES_MAX);
 }
 
-u32 cman_nodelist_min_format(const struct cman_nodelist *nodes)
-{
-	u32 i;
-
-	for (i = 0; i < nodes->nr; i++)
-		if (node_encoding_flags(&nodes->node[i]) & ~HAS_REMOVAL_NOTICE)
-			return CMAN_NODELIST_FORMAT_LINKS;
-	return nodes->failure_timeout_ms ? CMAN_NODELIST_FORMAT_LINKS : 0;
-}
-
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes)
 {
 	const struct cman_node *node;

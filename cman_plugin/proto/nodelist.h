@@ -128,13 +128,6 @@ bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 
 /*
- * The nodelist format version that added links 1 to 3, failure_timeout_ms and cman_node.outdated.
- */
-#define CMAN_NODELIST_FORMAT_LINKS	1
-
-/* Return the oldest version of the encoding that can express @nodes. */
-u32 cman_nodelist_min_format(const struct cman_nodelist *nodes);
-/*
  * Encode or decode a nodelist. The initial nodelist (version 0) is never encoded. Decoding returns
  * false on invalid input.
  */

@@ -41,23 +41,10 @@ static bool nodelist_is_stored_by_majority(const struct cman_sm *sm)
 	return cman_is_majority(sm, cman_members_with_stored_version(sm, sm->config.nodes.version));
 }
 
-static bool members_can_decode_nodelist(const struct cman_sm *sm, cman_set members,
-					const struct cman_nodelist *nodes)
+/* A new member does not count until its HELLO has reported a stored nodelist. */
+static bool all_members_can_store_nodelist(const struct cman_sm *sm)
 {
-	u32 i;
-
-	cman_for_each(i, members & cman_monitored_nodes(sm))
-		if (sm->detect.peers[i].member.nodelist_format < cman_nodelist_min_format(nodes))
-			return false;
-	return true;
-}
-
-/* Return true if all members can decode and store @nodes. Older releases might be unable to. */
-static bool all_members_can_store_nodelist(const struct cman_sm *sm,
-					   const struct cman_nodelist *nodes)
-{
-	return members_can_decode_nodelist(sm, sm->members, nodes) &&
-	       cman_members_with_stored_version(sm, 0) == sm->members;
+	return cman_members_with_stored_version(sm, 0) == sm->members;
 }
 
 /*
@@ -198,7 +185,7 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 
 	if (sm->role != CMAN_ROLE_MEMBER || !sm->quorate.is_quorate)
 		return -ENOTCONN;
-	if (!all_members_can_store_nodelist(sm, next))
+	if (!all_members_can_store_nodelist(sm))
 		return -EPROTONOSUPPORT;
 	if (!cman_is_majority(sm, sm->members))
 		return -ENOLINK;
@@ -315,8 +302,6 @@ static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_node
 	if (cman_nodes_with_outdated_nodelist(next) &&
 	    (cman_nodes_eligible_to_join(next) & ~sm->eligible))
 		return -EHOSTDOWN;
-	if (!members_can_decode_nodelist(sm, sm->members & staying, next))
-		return -EPROTONOSUPPORT;
 	next->version = (version & ~1ULL) + FORCED_VERSION_STEP;
 	next->forced = true;
 	return 0;
@@ -542,7 +527,7 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 		return &reconfig->scratch;
 	}
 	if (sm->now >= reconfig->until_ms || reconfig->requested.version != own->version + 1 ||
-	    !all_members_can_store_nodelist(sm, &reconfig->requested) ||
+	    !all_members_can_store_nodelist(sm) ||
 	    !joint_nodelist_has_quorum(sm, &reconfig->requested))
 		return NULL;
 	return &reconfig->requested;

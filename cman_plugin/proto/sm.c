@@ -162,7 +162,7 @@ static void sm_install_view(struct cman_sm *sm)
 	cman_consensus_view_changed(sm);
 	cman_leave_view_changed(sm);
 	cman_recover_view_changed(sm);
-	cman_detect_handle_view_change(sm);
+	cman_detect_view_changed(sm);
 	cman_admit_view_changed(sm);
 	cman_agreed_view_changed(sm);
 	if (cman_is_member(sm, sm->self, sm->incarnation))
@@ -588,7 +588,6 @@ static void sm_send_hello(struct cman_sm *sm)
 	msg.stored = sm->reconfig.stored;
 	msg.version = sm->config.nodes.version;
 	msg.origin = cman_initial_nodelist_digest(sm);
-	msg.nodelist_format = CMAN_NODELIST_FORMAT_LINKS;
 	cman_send(sm, sm->all, &msg);
 }
 

@@ -41,7 +41,6 @@ struct cman_track {
 	u64 origin;
 	u64 version;
 	u64 stored;
-	u32 nodelist_format;
 	enum cman_role role;
 	bool stalled;
 	u32 heartbeat_ms;

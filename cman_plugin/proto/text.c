@@ -205,8 +205,6 @@ static const char *option_text(enum cman_option option)
 		return "heartbeat= or dead_threshold=";
 	case CMAN_OPT_TWO_NODE:
 		return "two_node=";
-	case CMAN_OPT_WAIT_FOR_ALL:
-		return "wait_for_all=";
 	case CMAN_OPT_REBOOT_FENCES:
 		return "reboot_fences=";
 	default:

@@ -100,7 +100,6 @@ enum cman_option {
 	CMAN_OPT_STALL,
 	CMAN_OPT_FORMATION_WAIT,
 	CMAN_OPT_TWO_NODE,
-	CMAN_OPT_WAIT_FOR_ALL,
 	CMAN_OPT_REBOOT_FENCES,
 	/* The remaining values are refusal reasons, not options: */
 	CMAN_OPT_NODEID_IN_USE,		/* another running node has this node ID */

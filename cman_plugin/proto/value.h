@@ -46,7 +46,7 @@ struct cman_former_member {
  * @fenced: non-members that were fenced before this view; none of their departed incarnations can
  *          do I/O
  * @former: former members, sorted by node ID
- * @nodes: the nodelist. Version 0 is not encoded, for compatibility with older releases.
+ * @nodes: the nodelist. Version 0 is not encoded, because each node has it in its configuration.
  */
 struct cman_state {
 	struct vcs_uuid uuid;

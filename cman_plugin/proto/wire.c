@@ -113,8 +113,6 @@ void cman_options_from_config(struct cman_options *options, const struct cman_co
 	options->stall_ms = config->stall_ms;
 	options->formation_wait_ms = config->formation_wait_ms;
 	options->flags = (config->two_node ? CMAN_OPTF_TWO_NODE : 0) |
-			 /* wait_for_all is sent only because older releases require it to match. */
-			 (config->wait_for_all ? CMAN_OPTF_WAIT_FOR_ALL : 0) |
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0);
 }
 
@@ -140,25 +138,6 @@ enum cman_option cman_options_find_mismatch(const struct cman_options *a,
 	return CMAN_OPT_NONE;
 }
 
-/* Write the optional HELLO fields, which older releases ignore. Omit trailing zero fields. */
-static void encode_hello_extensions(struct cman_writer *w, const struct cman_msg *msg)
-{
-	const u64 ext[] = {
-		msg->votes,  msg->unknown_nodeid, cman_set_to_u64(msg->in_grace),
-		msg->stored, msg->version,
-	};
-	u32 nr = ARRAY_SIZE(ext), i;
-
-	while (nr && !ext[nr - 1] && !msg->nodelist_format)
-		nr--;
-	for (i = 0; i < nr; i++)
-		cman_put_varint(w, ext[i]);
-	if (msg->version)
-		cman_put_u64(w, msg->origin);
-	if (msg->nodelist_format)
-		cman_put_varint(w, msg->nodelist_format);
-}
-
 static void encode_hello(struct cman_writer *w, const struct cman_msg *msg)
 {
 	cman_put_u8(w, msg->role);
@@ -173,7 +152,13 @@ static void encode_hello(struct cman_writer *w, const struct cman_msg *msg)
 	cman_put_varint(w, msg->options.stall_ms);
 	cman_put_varint(w, msg->options.formation_wait_ms);
 	cman_put_varint(w, msg->options.flags);
-	encode_hello_extensions(w, msg);
+	cman_put_varint(w, msg->votes);
+	cman_put_varint(w, msg->unknown_nodeid);
+	cman_put_varint(w, cman_set_to_u64(msg->in_grace));
+	cman_put_varint(w, msg->stored);
+	cman_put_varint(w, msg->version);
+	if (msg->version)
+		cman_put_u64(w, msg->origin);
 }
 
 static void decode_hello(struct cman_reader *r, struct cman_msg *msg)
@@ -190,13 +175,12 @@ static void decode_hello(struct cman_reader *r, struct cman_msg *msg)
 	msg->options.stall_ms = cman_get_varint(r, U32_MAX);
 	msg->options.formation_wait_ms = cman_get_varint(r, U32_MAX);
 	msg->options.flags = cman_get_varint(r, U32_MAX);
-	msg->votes = r->len ? cman_get_varint(r, U32_MAX) : 0;
-	msg->unknown_nodeid = r->len ? cman_get_varint(r, U32_MAX) : 0;
-	msg->in_grace = cman_set_from_u64(r->len ? cman_get_varint(r, U64_MAX) : 0);
-	msg->stored = r->len ? cman_get_varint(r, U64_MAX) : 0;
-	msg->version = r->len ? cman_get_varint(r, U64_MAX) : 0;
+	msg->votes = cman_get_varint(r, U32_MAX);
+	msg->unknown_nodeid = cman_get_varint(r, U32_MAX);
+	msg->in_grace = cman_set_from_u64(cman_get_varint(r, U64_MAX));
+	msg->stored = cman_get_varint(r, U64_MAX);
+	msg->version = cman_get_varint(r, U64_MAX);
 	msg->origin = msg->version ? cman_get_u64(r) : msg->options.nodelist_digest;
-	msg->nodelist_format = r->len ? cman_get_varint(r, U32_MAX) : 0;
 }
 
 static void encode_join_info(struct cman_writer *w, const struct vcs_join_info *join_info)

@@ -13,7 +13,7 @@
 #include "magic.h"
 #include "types.h"
 
-#define CMAN_VERSION		6
+#define CMAN_VERSION		7
 #define CMAN_NONCE_LEN		24
 #define CMAN_TAG_LEN		16
 #define CMAN_OUTER_LEN		64
@@ -128,8 +128,7 @@ struct cman_options {
 };
 
 #define CMAN_OPTF_TWO_NODE	(1U << 0)
-#define CMAN_OPTF_WAIT_FOR_ALL	(1U << 1)
-#define CMAN_OPTF_REBOOT_FENCES	(1U << 2)
+#define CMAN_OPTF_REBOOT_FENCES	(1U << 1)
 
 void cman_options_from_config(struct cman_options *options, const struct cman_config *config);
 /* Return the first option that differs, or CMAN_OPT_NONE. */
@@ -154,13 +153,12 @@ enum cman_option cman_options_find_mismatch(const struct cman_options *a,
  * @min_slot: HELLO: highest slot that all members reachable by the sender have learned
  * @ended: ACCEPT: acceptors that were fenced or have restarted
  * @decided: ACCEPT: last slot decided under this ballot, or 0
- * @votes: HELLO: votes of the members present, including the sender; 0 from older releases
+ * @votes: HELLO: votes of the members present, including the sender
  * @in_grace: HELLO: members that are in their grace period after a loss of quorum
  * @unknown_nodeid: HELLO: an unknown node that keeps the sender from bootstrapping, or 0
  * @stored: HELLO: version of the nodelist on the sender's disk, plus 1; 0 if none
  * @version: HELLO: version of the sender's nodelist
  * @origin: HELLO: digest of the sender's initial nodelist (version 0)
- * @nodelist_format: HELLO: the latest encoding of nodelists that the sender can decode
  * @progress_age_ms: HELLO: time since the sender's processes last made progress
  * @role: HELLO: enum cman_role
  * @flags: HELLO: CMAN_HELLO_*
@@ -196,7 +194,6 @@ struct cman_msg {
 	u64 stored;
 	u64 version;
 	u64 origin;
-	u32 nodelist_format;
 	cman_set ended;
 	u64 decided;
 	struct cman_options options;

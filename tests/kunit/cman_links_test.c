@@ -88,19 +88,16 @@ static void multi_link_nodelist_round_trip_test(struct kunit *test)
 	}
 }
 
-static void new_fields_alter_nodelist_digest_test(struct kunit *test)
+static void timeout_and_links_alter_nodelist_digest_test(struct kunit *test)
 {
 	struct cman_nodelist *nodes = make_single_link_nodelist(test);
 	u64 digest = cman_nodelist_digest(nodes, 0);
 
-	KUNIT_EXPECT_EQ(test, cman_nodelist_min_format(nodes), 0);
 	nodes->failure_timeout_ms = 4000;
 	KUNIT_EXPECT_NE(test, cman_nodelist_digest(nodes, 0), digest);
-	KUNIT_EXPECT_EQ(test, cman_nodelist_min_format(nodes), CMAN_NODELIST_FORMAT_LINKS);
 	nodes->failure_timeout_ms = 0;
 	nodes->node[1].addr[2].port = 5440;
 	KUNIT_EXPECT_NE(test, cman_nodelist_digest(nodes, 0), digest);
-	KUNIT_EXPECT_EQ(test, cman_nodelist_min_format(nodes), CMAN_NODELIST_FORMAT_LINKS);
 }
 
 static void duplicate_address_is_detected_test(struct kunit *test)
@@ -117,7 +114,7 @@ static struct kunit_case cman_links_cases[] = {
 	KUNIT_CASE(flapping_is_logged_once_test),
 	KUNIT_CASE(packet_loss_marks_link_unstable_test),
 	KUNIT_CASE(multi_link_nodelist_round_trip_test),
-	KUNIT_CASE(new_fields_alter_nodelist_digest_test),
+	KUNIT_CASE(timeout_and_links_alter_nodelist_digest_test),
 	KUNIT_CASE(duplicate_address_is_detected_test),
 	{}
 };

@@ -52,20 +52,6 @@ static void node_that_cannot_store_nodelist_keeps_old_one_test(struct kunit *tes
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 2), 0);
 }
 
-static void old_format_member_blocks_new_nodelist_fields_test(struct kunit *test)
-{
-	struct sm_world *w = create_reconfig_world(test, 3);
-	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
-
-	nodes->failure_timeout_ms = 2000;
-	w->nodes[0].sm->detect.peers[2].member.nodelist_format = 0;
-	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EPROTONOSUPPORT);
-	run_ticks(w, 2);
-	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
-	run_ticks(w, WAIT_TICKS);
-	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->config.nodes.failure_timeout_ms, 2000);
-}
-
 /* A longer failure timeout also prolongs the search for an existing cluster (safety.rst, S5). */
 static void longer_failure_timeout_extends_discovery_test(struct kunit *test)
 {
@@ -421,7 +407,6 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(invalid_nodelist_change_is_refused_test),
 	KUNIT_CASE(concurrent_nodelist_change_is_refused_test),
 	KUNIT_CASE(node_that_cannot_store_nodelist_keeps_old_one_test),
-	KUNIT_CASE(old_format_member_blocks_new_nodelist_fields_test),
 	KUNIT_CASE(longer_failure_timeout_extends_discovery_test),
 	KUNIT_CASE(joint_nodelist_needs_matching_old_votes_test),
 	KUNIT_CASE(member_leaves_only_if_another_member_has_newer_nodelist_test),

@@ -164,8 +164,8 @@ static void longest_message_round_trip_test(struct kunit *test)
 					CMAN_REMOVAL_NOTICE_LEN);
 		found += check_u32_fields(test, l->buf, len);
 	}
-	/* The 32-bit fields: nine in HELLO, and the response counts of JOIN and CHALLENGE. */
-	KUNIT_EXPECT_EQ(test, found, 11);
+	/* The 32-bit fields: eight in HELLO, and the response counts of JOIN and CHALLENGE. */
+	KUNIT_EXPECT_EQ(test, found, 10);
 }
 
 static void truncated_message_is_rejected_test(struct kunit *test)
@@ -176,9 +176,6 @@ static void truncated_message_is_rejected_test(struct kunit *test)
 
 	for (type = CMAN_MSG_HELLO; type < CMAN_MSG_END; type++) {
 		fill_msg(&in, type);
-		in.votes = 0;
-		in.unknown_nodeid = 0;
-		in.in_grace = 0;
 		len = cman_msg_encode(&in, buf, sizeof(buf));
 		for (cut = 0; cut < len; cut++)
 			KUNIT_EXPECT_EQ_MSG(test,
@@ -191,23 +188,6 @@ static void truncated_message_is_rejected_test(struct kunit *test)
 		for (cut = 0; cut < len; cut++)
 			KUNIT_EXPECT_EQ(test, 0, cman_msg_encode(&in, buf, cut));
 	}
-}
-
-/* A HELLO from an earlier release lacks the trailing fields. */
-static void hello_from_earlier_release_is_decoded_test(struct kunit *test)
-{
-	struct cman_msg in, out;
-	u8 buf[256];
-	size_t len;
-
-	fill_msg(&in, CMAN_MSG_HELLO);
-	len = cman_msg_encode(&in, buf, sizeof(buf));
-	KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len - 1), CMAN_DROP_NONE);
-	KUNIT_EXPECT_EQ(test, out.unknown_nodeid, in.unknown_nodeid);
-	KUNIT_EXPECT_EQ(test, out.in_grace, 0);
-	KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len - 3), CMAN_DROP_NONE);
-	KUNIT_EXPECT_EQ(test, out.votes, 0);
-	KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len - 4), CMAN_DROP_SHORT);
 }
 
 static void unknown_message_type_is_rejected_test(struct kunit *test)
@@ -347,8 +327,6 @@ static void options_compare_reports_first_mismatch_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_NONE);
 	b.flags = CMAN_OPTF_REBOOT_FENCES;
-	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_REBOOT_FENCES);
-	b.flags |= CMAN_OPTF_WAIT_FOR_ALL;
 	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_REBOOT_FENCES);
 	b.flags |= CMAN_OPTF_TWO_NODE;
 	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_TWO_NODE);
@@ -555,7 +533,6 @@ static struct kunit_case cman_wire_cases[] = {
 	KUNIT_CASE(every_message_type_round_trip_test),
 	KUNIT_CASE(longest_message_round_trip_test),
 	KUNIT_CASE(truncated_message_is_rejected_test),
-	KUNIT_CASE(hello_from_earlier_release_is_decoded_test),
 	KUNIT_CASE(unknown_message_type_is_rejected_test),
 	KUNIT_CASE(out_of_range_field_is_rejected_test),
 	KUNIT_CASE(slot_zero_is_valid_only_in_hello_test),

@@ -479,9 +479,7 @@ static int submit_nodelist(struct change *change, struct nodelist *next)
 	case ESTALE:
 		return CHANGE_RETRY;
 	case EPROTONOSUPPORT:
-		/*
-		 * Retry: a new member might not have advertised support for nodelist changes yet.
-		 */
+		/* A new member might not have reported a stored nodelist yet. */
 		vcsctl_translate_error(e->text, change->wait_reason, sizeof(change->wait_reason));
 		return CHANGE_RETRY;
 	case EBUSY:
