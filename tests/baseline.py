@@ -10,7 +10,7 @@ import pytest
 import support
 
 # The commit of the latest release or, until the first release, of the latest incompatible change.
-COMMIT = '2604be49b44200c8aaf419497fc9f131df809fe5'
+COMMIT = '6fcb20bb155f9e006ba72445304a37b82618d34d'
 
 
 @functools.cache
