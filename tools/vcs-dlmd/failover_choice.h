@@ -23,12 +23,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define FAILOVER_ROUND_MS	50
+/*
+ * On a link that loses a quarter of its packets, more than half of the probes still succeed. The
+ * rounds must be short enough that a lost probe reveals such a link before TCP has timed out twice.
+ */
+#define FAILOVER_ROUND_MS	25
 #define FAILBACK_ROUNDS		(60000 / FAILOVER_ROUND_MS)
 /* Rounds to wait after a link switch before testing TCP, so that the peer has switched too. */
-#define TCP_TEST_ROUNDS		10
+#define TCP_TEST_ROUNDS		(500 / FAILOVER_ROUND_MS)
 /* Rounds to wait before repeating a failed test, in case the peer was only paused. */
-#define TCP_RETEST_ROUNDS	4
+#define TCP_RETEST_ROUNDS	(200 / FAILOVER_ROUND_MS)
 
 /* Zero-initialized for a new peer, which starts on link 0. */
 struct failover_choice {

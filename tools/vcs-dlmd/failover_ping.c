@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
+#include "failover_choice.h"
 #include "failover_ping.h"
 
 /* The send buffer is large because pings to a node that is down stay in it until ARP times out. */
@@ -20,7 +21,7 @@
 /* Limit for one call of ping_receive(), so that a flood on one link cannot starve the others. */
 #define RECEIVE_BUDGET	1024
 /* A slow link replies in a later round than it was pinged in, but is better than no link. */
-#define REPLY_AGE_MAX_ROUNDS	20
+#define REPLY_AGE_MAX_ROUNDS	(1000 / FAILOVER_ROUND_MS)
 
 /* An ICMP or ICMPv6 echo message. */
 struct ping {

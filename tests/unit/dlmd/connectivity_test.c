@@ -326,12 +326,12 @@ static void assert_unrelated_ping_replies_are_ignored(const char *local_text, co
 	ping_send(&sock, &peer, 2, 7);
 	await_readable(sock.fd);
 	assert_int_equal(ping_receive(&sock, 7), 1 << 2);
-	/* A reply counts if it is up to 20 rounds late, but not if it is older, or too new. */
-	for (uint32_t round = 6; round <= 28; round++) {
+	/* A reply counts if it is up to 40 rounds late, but not if it is older, or too new. */
+	for (uint32_t round = 6; round <= 48; round++) {
 		ping_send(&sock, &peer, 2, 7);
 		await_readable(sock.fd);
 		assert_int_equal(ping_receive(&sock, round),
-				 round >= 7 && round <= 27 ? 1 << 2 : 0);
+				 round >= 7 && round <= 47 ? 1 << 2 : 0);
 	}
 	ping_socket_close(&sock);
 	ping_socket_close(&attacker);

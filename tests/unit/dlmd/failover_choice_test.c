@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests the choice of the link for the DLM's traffic. */
+#include <stdlib.h>
 #include "vcs-dlmd/failover_choice.h"
 #include "test.h"
 
@@ -47,6 +48,26 @@ static void test_failover_is_immediate_and_failback_is_delayed(void **state)
 	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 1);
 	assert_int_equal(run_probe_rounds(&choice, BOTH, FAILBACK_ROUNDS), 1);
 	assert_int_equal(run_probe_rounds(&choice, BOTH, 1), 0);
+}
+
+/*
+ * Link 1 loses a quarter of the pings and of the replies. Link 0 has failed recently, so a single
+ * lost probe does not move the traffic. After 600 ms, TCP has timed out twice and waits for another
+ * 800 ms, so fewer than one in 1,000 such faults may take that long to detect.
+ */
+static void test_lossy_link_is_left_before_tcp_times_out_twice(void **state)
+{
+	unsigned int seed = 1, nr_late = 0;
+
+	for (int fault = 0; fault < 10000; fault++) {
+		struct failover_choice choice = { 0 };
+
+		run_probe_rounds(&choice, LINK1, 1);
+		for (int ms = 0; ms < 600 && choice.link == 1; ms += FAILOVER_ROUND_MS)
+			failover_choose_link(&choice, rand_r(&seed) % 16 < 3 * 3 ? BOTH : LINK0);
+		nr_late += choice.link == 1;
+	}
+	assert_in_range(nr_late, 0, 9);
 }
 
 static void test_no_failback_to_a_flapping_link(void **state)
@@ -174,6 +195,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_failover_is_immediate_and_failback_is_delayed),
+		cmocka_unit_test(test_lossy_link_is_left_before_tcp_times_out_twice),
 		cmocka_unit_test(test_no_failback_to_a_flapping_link),
 		cmocka_unit_test(test_one_lost_probe_does_not_select_a_worse_link),
 		cmocka_unit_test(test_most_reliable_link_is_chosen),
