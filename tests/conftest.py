@@ -74,8 +74,8 @@ def pytest_collection_modifyitems(config, items):
         config.hook.pytest_deselected(
             items=[item for item in items if tier_of(item) not in wanted])
         items[:] = [item for item in items if tier_of(item) in wanted]
-    # Start the real-time tests first, because they all run on one worker. The many short cluster
-    # tests come last, and keep all workers busy until the end.
+    # Start the real-time tests first, because only a few workers run them. The many short
+    # cluster tests come last, and keep all workers busy until the end.
     items.sort(key=lambda item: (not item.get_closest_marker('xdist_group'),
                                  'lab' in item.fixturenames))
     for item in items:

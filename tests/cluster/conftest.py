@@ -3,6 +3,7 @@
 
 import contextlib
 import dataclasses
+import itertools
 import os
 import pathlib
 import re
@@ -58,6 +59,13 @@ RELEASE_VARIANTS = {
     False: ('debug', 'patched-dlm', 'mixed-dlm', 'mixed-gfs2', 'debug-patched-dlm', UML_SMP,
             'kernel-dlm', 'debug-kernel-dlm'),
 }
+
+# Real-time tests fail if they lack CPU time. Each xdist group runs on a single worker, so the number
+# of groups limits how many of these tests run at once. There is one worker for each CPU.
+CPUS_PER_REALTIME_TEST = 4
+WORKERS = int(os.environ.get('PYTEST_XDIST_WORKER_COUNT', 1))
+realtime_groups = itertools.cycle(
+    f'realtime{group}' for group in range(max(1, WORKERS // CPUS_PER_REALTIME_TEST)))
 
 BLOCKED_GLOCKS = "grep -s -B3 ' H: .* f:[^ ]*W' /sys/kernel/debug/gfs2/*/glocks"
 
@@ -168,8 +176,7 @@ def pytest_generate_tests(metafunc):
         if configuration.tier in ('check', 'slow', 'release'):
             marks.append(getattr(pytest.mark, configuration.tier))
         if configuration.needs.mode != 'virtual':
-            # Run all real-time tests on one xdist worker, so that they do not compete for CPU time.
-            marks.append(pytest.mark.xdist_group('realtime'))
+            marks.append(pytest.mark.xdist_group(next(realtime_groups)))
         parameters.append(pytest.param(configuration, id=name, marks=marks))
     metafunc.parametrize('variant', parameters)
 

@@ -238,6 +238,8 @@ def test_links_are_reported_added_and_removed_online(lab):
     # The DLM's IPv4 packets now use an IPv6 gateway.
     assert lab.meets_time_limit(measure_stall(filesystem, link_faults.whole_switch, None, 0),
                                 STALL_LIMIT)
+    lab.poll(lambda: "the DLM's traffic has failed over to link 2" in cluster[1].vcsctl('check')[1],
+             what='the failover to be reported')
 
 
 @pytest.mark.slow
