@@ -432,8 +432,8 @@ static enum cman_mismatch classify_config_mismatch(const struct cman_engine *eng
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
 			return CMAN_MISMATCH_REMOVED;
 		/*
-		 * Report no key mismatch just after a key rotation, because the sender might not
-		 * have switched to the new key yet.
+		 * Do not report a key mismatch just after a key rotation, because the sender might
+		 * not have switched to the new key yet.
 		 */
 		return cman_now_ms() < READ_ONCE(engine->keys.quiet_until_ms) ?
 		       CMAN_MISMATCH_NONE : CMAN_MISMATCH_KEY;
@@ -445,9 +445,9 @@ static enum cman_mismatch classify_config_mismatch(const struct cman_engine *eng
 	if (packet->outer.nodeid != engine->config.nodeid)
 		return CMAN_MISMATCH_UNKNOWN_NODE;
 	/*
-	 * This node sent the packet itself. If the packet's source and destination addresses are
-	 * the same, the nodelist assigns one of this host's addresses to another node. Otherwise,
-	 * report no mismatch.
+	 * This node sent the packet itself. That is a mismatch only if the source and destination
+	 * addresses are equal, which means that the nodelist assigns one of this host's addresses
+	 * to another node.
 	 */
 	return memcmp(packet->from, packet->to, sizeof(*packet->from)) ?
 	       CMAN_MISMATCH_NONE : CMAN_MISMATCH_SELF;

@@ -69,7 +69,7 @@ static inline bool vcs_disk_list_next(const char **list, struct vcs_disk *disk)
 #define vcs_for_each_disk(disk, list) \
 	for (const char *__next = (list); vcs_disk_list_next(&__next, (disk));)
 
-/* Return true, and fill in @disk, if @list has a disk named @name. */
+/* If @list has a disk named @name, fill in @disk and return true. */
 static inline bool vcs_disk_list_find(const char *list, const char *name, struct vcs_disk *disk)
 {
 	vcs_for_each_disk(disk, list)

@@ -164,9 +164,9 @@ void reserve_unfence(struct vcs_unfence *unfence)
 	ctx->unfence = unfence;
 	ctx->key = make_reservation_key(unfence);
 	/*
-	 * If the provider reports no failure detection time, the lease might be too short for that
-	 * provider, and healthy nodes would reboot. In that case, use no lease: finalize the key
-	 * without the lease flag.
+	 * If the provider does not report its failure detection time, the lease might be too short
+	 * for that provider, and healthy nodes would reboot. In that case, do not use a lease:
+	 * finalize the key without the lease flag.
 	 */
 	ctx->key_is_final = !unfence->detection_ms;
 	strscpy(ctx->no_watchdog, "the provider does not report its failure detection time",

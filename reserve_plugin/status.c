@@ -26,7 +26,7 @@ static bool path_prevents_unfence_locked(const struct reserve_path *path)
 	return !path->out_of_use;
 }
 
-/* Return true, and fill in @text, if @disk keeps the node from being unfenced. */
+/* If @disk keeps the node from being unfenced, fill in @text and return true. */
 static bool disk_prevents_unfence_locked(const struct reserve_disk *disk, char *text, size_t size)
 {
 	const struct reserve_path *path;
@@ -58,7 +58,7 @@ bool reserve_disk_is_registered_locked(const struct reserve_disk *disk)
 	return reserve_disk_has_usable_path_locked(disk);
 }
 
-/* Return true, and store the reason in @text, if this node cannot be reported as unfenced. */
+/* If this node cannot be reported as unfenced, store the reason in @text and return true. */
 static bool ctx_unfence_is_pending_locked(const struct reserve_ctx *ctx, char *text, size_t size)
 {
 	const struct reserve_disk *disk;

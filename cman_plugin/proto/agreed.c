@@ -132,7 +132,10 @@ u32 cman_agreed_build_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 	cman_set first = ~cman_indexes_below((u32)sm->paxos.slot % sm->config.nodes.nr);
 	u32 i;
 
-	/* Build no batch if @max is below CMAN_BATCH_MAX, as the largest message might not fit. */
+	/*
+	 * Do not build a batch if @max is below CMAN_BATCH_MAX, as the largest message might not
+	 * fit.
+	 */
 	if (max < CMAN_BATCH_MAX)
 		return 0;
 	max = min_t(size_t, max, sm->config.large_batches ? CMAN_LARGE_BATCH_MAX :

@@ -547,8 +547,8 @@ void cman_bootstrap_cancel_confirmations(struct cman_sm *sm, const struct cman_f
 
 	/*
 	 * After a forced quorum, a peer that has just booted may have been fenced by a second
-	 * cluster, which the confirmed nodes have formed in the meantime. That cluster would not
-	 * fence the peer again (safety.rst, T5).
+	 * cluster, which the nodes that were confirmed as powered off have formed in the meantime.
+	 * That cluster would not fence the peer again (safety.rst, T5).
 	 */
 	if (cman_nodes_with_outdated_nodelist(&sm->config.nodes) &&
 	    sm->detect.peers[from->index].other.incarnation != from->incarnation)

@@ -157,8 +157,8 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
 		/*
-		 * Hash no addresses for nodelist version 0, where they can differ from host to
-		 * host.
+		 * Do not hash the addresses in nodelist version 0, where they can differ from host
+		 * to host.
 		 */
 		if (nodes->version)
 			digest = digest_add_addresses(digest, node);

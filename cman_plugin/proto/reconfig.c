@@ -286,8 +286,9 @@ static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_node
 		next->node[i].outdated = true;
 	save_votes_before_forced_quorum(sm, next);
 	/*
-	 * If quorum is forced again, the missing nodes may use any nodelist since the first time,
-	 * including a later one that this node has not seen. Their votes are therefore unknown.
+	 * If quorum is forced again, the missing nodes may be using any nodelist that has existed
+	 * since quorum was first forced, including one that this node has not seen. Their votes are
+	 * therefore unknown.
 	 */
 	if (cman_nodes_with_outdated_nodelist(&sm->config.nodes))
 		cman_for_each(i, cman_indexes_below(next->nr))
@@ -445,8 +446,8 @@ static bool forced_nodelist_has_older_base(const struct cman_sm *sm,
  *
  * The proof is a HELLO with an earlier nodelist from every other remaining node. A single such
  * HELLO is not enough, because its sender may have rebooted before it stored @forced. But at least
- * one remaining node stores @forced before it is sent in a NODELIST message, and never shows an
- * earlier nodelist again.
+ * one remaining node stores @forced before it is sent in a NODELIST message, and never advertises
+ * an earlier nodelist again.
  */
 bool cman_was_running_when_forced(const struct cman_sm *sm, const struct cman_nodelist *forced)
 {

@@ -79,7 +79,7 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
 		invalidate_all_incarnation_fences(sm);
 	/*
 	 * A fence of all incarnations of a node stays valid only while a majority of the votes is
-	 * held by nodes that have been present since the fence request. So add no nodes to
+	 * held by nodes that have been present since the fence request. So do not add nodes to
 	 * recover.base once such a fence is pending or complete.
 	 */
 	if (!has_all_incarnation_fence(sm))

@@ -97,9 +97,9 @@ enum vcs_unfence_end {
  *         succeed now. If none of a node's fence methods is ready, that node leaves fencing to the
  *         other nodes.
  * @unfence: Optional. Called when this node has become a quorate member. Start the setup that lets
- *           the other nodes fence this node, and return immediately. The node joins no group until
- *           the method reports success with vcs_unfence_report(). The cluster pins the method until
- *           @unfence_end. No core lock is held.
+ *           the other nodes fence this node, and return immediately. The node cannot join a group
+ *           until the method reports success with vcs_unfence_report(). The cluster pins the method
+ *           until @unfence_end. No core lock is held.
  * @update_disks: Optional. Called between @unfence and @unfence_end when the disk list may have
  *                changed. No core lock is held.
  * @unfence_end: Required with @unfence. Called once per @unfence call, when no fence attempt is in

@@ -20,7 +20,8 @@ from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS, external_provider
 
 PATCHED_DLM = {'patched': ('dlm',)}
-# The debug kernels need both, because KASAN would report use-after-free bugs in the stock GFS2.
+# The debug kernels also need the patched GFS2, because KASAN would report use-after-free bugs in
+# the stock one.
 PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
 # No module needs patching: the DLM that is built for vcs_dlm already includes all patches.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}

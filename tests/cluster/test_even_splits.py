@@ -213,7 +213,7 @@ def test_fenced_node_does_not_rejoin_a_cluster_with_forced_quorum(lab):
 
 @pytest.mark.slow
 def test_interrupted_override_does_not_leave_nodes_declared_off(lab):
-    """The records would keep vcs-fenced from powering the nodes on after a later fence."""
+    """Leftover *.off files would keep vcs-fenced from powering the nodes on after a fence."""
     find_records = 'find /run/vcs /var/lib/vcs -name "*.off"; :'
     configuration.start_cluster(lab)
     lab.network.partition([1, 2], [3, 4])

@@ -342,7 +342,8 @@ def test_lost_majority_requires_fencing_every_incarnation(lab):
     wait_fence_error(lab, stalled, second)
     assert_no_progress()
 
-    # Another reboot of node 3 invalidates the second round of fences, so that round is repeated.
+    # Another reboot of node 3 invalidates the second round of fences, so the nodes are fenced once
+    # more.
     boot_and_request_join(cluster[isolated])
     lab.hosts[rebooted].kill()
     lab.power.set_mode('normal')

@@ -135,7 +135,7 @@ def freeze_during_replay(filesystem):
     fail_node_3(filesystem)
     replayer = wait_for_replaying_node(lab, since)
     lab.hosts[replayer].start(FREEZE)
-    # In real time, the freeze can lose the race.
+    # In real time, the journal replay may start before fsfreeze does. Skip the test in that case.
     if lab.mode != 'virtual' and lab.wait_for('(Replaying journal)|fsfreeze has deadlocked',
                                               replayer, since=since).match[1]:
         pytest.skip('the replay began before the freeze')

@@ -57,7 +57,7 @@ def verify_after_replay_of_all_journals(filesystem, nodeid):
 def test_journal_is_marked_clean_if_the_replaying_node_fails(lab):
     filesystem, replayer, other = delay_clean_header(lab)
     writer = start_writer_in_replayed_directory(filesystem, other)
-    # With the patch for GFS2, the writer waits for the header.
+    # The patched GFS2 blocks the writer until the delayed log header has been written.
     if 'gfs2' not in lab.hosts[replayer].patched:
         writer.result()
     lose_delayed_write_and_kill(filesystem.cluster, replayer)

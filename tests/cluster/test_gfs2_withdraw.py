@@ -94,7 +94,7 @@ def test_check_warns_until_the_filesystem_is_remounted_with_errors_panic(lab):
 @pytest.mark.parametrize('flags', ['oflag=direct conv=notrunc', 'conv=notrunc,fsync'],
                          ids=['direct', 'buffered'])
 def test_delayed_write_cannot_overwrite_the_write_of_another_node(lab, flags):
-    """GFS2 withdraws on node 3 while the disk array still has one of its writes."""
+    """GFS2 withdraws on node 3 while one of its writes is still pending in the disk array."""
     def write(nodeid, text, flags):
         return lab.hosts[nodeid].start(f'yes {text} | head -c {BLOCK} >/tmp/block && '
                                        f'dd if=/tmp/block of={MOUNT_POINT}/f bs={BLOCK} {flags}')
@@ -144,7 +144,7 @@ def test_unmount_during_a_withdrawal_releases_no_lock(lab):
 @pytest.mark.lab(any_manager=False)
 @pytest.mark.also(slow=['cman-sid'])
 def test_node_reboots_if_gfs2_withdraws_during_an_unmount(lab):
-    """Since Linux 6.19, GFS2 then disappears without a uevent, and leaves its lockspace behind."""
+    """Since Linux 6.19, such a mount vanishes without a uevent and leaves its lockspace behind."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
     filesystem.create_file_only_in_journal(3)
@@ -242,7 +242,7 @@ def test_withdrawal_during_another_nodes_mount_loses_no_write(lab):
 @pytest.mark.slow
 @pytest.mark.lab(any_manager=False)
 def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
-    """A reboot would repeat at every boot, if the filesystem is in /etc/fstab."""
+    """A reboot would cause a boot loop if the filesystem is in /etc/fstab."""
     if not lab.kernel.release.startswith(('6.1.', '6.12.')):
         pytest.skip('GFS2 leaves its lockspace behind, so the node must reboot')
     cluster = Cluster(lab)
@@ -377,7 +377,7 @@ def test_first_mount_is_refused_if_the_daemon_lacks_resources_for_the_replay(lab
 @pytest.mark.slow
 @pytest.mark.lab(any_manager=False, portable=False)
 def test_mount_that_becomes_the_first_waits_until_the_replay_succeeds(lab):
-    """The only mounted node fails while node 3 is in the lockspace, but has no journal yet."""
+    """The only mounted node fails while node 3 is in the lockspace but has no journal yet."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     filesystem.create_file_only_in_journal(1)
@@ -474,7 +474,7 @@ def test_failure_and_reload_after_a_withdrawal_lose_no_write(lab, delay):
 @pytest.mark.slow
 @pytest.mark.lab(any_manager=False)
 def test_remount_does_not_hide_a_withdrawal_during_the_unmount(lab):
-    """The sysfs directory of each new mount briefly hides that the old filesystem is gone."""
+    """Each new mount briefly recreates the sysfs directory, as if the old mount still existed."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
     host = lab.hosts[3]

@@ -99,7 +99,7 @@ def test_replayed_packets_do_not_evict_a_healthy_node(lab):
     nodes.join('alpha', 'profile=real,wait_for_all=1,fence=manual')
     nodes.wait_members('alpha', [1, 2, 3])
 
-    # Each packet of node 1 reaches node 3 from the attacker's address first. If node 3 replied to
+    # Each packet from node 1 reaches node 3 from the attacker's address first. If node 3 replied to
     # that address, node 1 would stop receiving node 3's heartbeats.
     host.run('tc qdisc add dev v3 root netem delay 30ms')
     recorder = start_recorder('pass v2 5440 10.78.0.1 10.79.0.3 10.79.0.99')

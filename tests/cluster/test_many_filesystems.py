@@ -223,9 +223,10 @@ def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, **CMAN_ONLY, patched=('dlm',))
 def test_first_mount_does_not_wait_for_the_replay_delay(lab):
-    """Node 1 fails during node 3's mount, which becomes the first.
+    """Node 1 fails while node 3 is mounting, so node 3 becomes the first mounter.
 
-    A recovery that began during such a wait could make the next mount hang.
+    If that mount waited for the replay delay, a recovery that began meanwhile could make the next
+    mount hang.
     """
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)

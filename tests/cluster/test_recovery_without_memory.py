@@ -111,7 +111,7 @@ def test_recovery_resends_a_lock_for_which_an_unpatched_master_had_no_memory(lab
 @pytest.mark.lab(patched_on=(1, 3), any_manager=False)
 @pytest.mark.parametrize('message, request_name', [(RCOM_LOOKUP, 'lookup'), (RCOM_LOCK, 'lock')])
 def test_unpatched_node_waits_if_patched_node_cannot_allocate_reply(lab, message, request_name):
-    """The unpatched node 2 would misinterpret an error reply, so node 1 sends no reply.
+    """The unpatched node 2 would misinterpret an error reply, so node 1 does not reply.
 
     Node 2 does not resend its request, so it waits until node 1 is fenced.
     """

@@ -16,7 +16,7 @@ BATCH = 100
 # A fault lasts much longer than both the failure timeout and the longest acceptable stall.
 FAULT_SECONDS = 2.5
 STALL_LIMIT = 1
-# The table does not exist until its first route is added.
+# The routing table does not exist until its first route is added.
 SHOW_FAILOVER_STATE = ('ip route show table 21064 2>/dev/null; ip rule | grep 21064; '
                        'ip address show lo | grep 10.77; :')
 
@@ -176,7 +176,8 @@ def test_reload_right_after_a_link_is_removed_leaves_no_route(lab):
     mount_and_write(cluster)
     assert lab.hosts[2].run(SHOW_FAILOVER_STATE)
     lab.hosts[1].run('exec vcsctl link remove 1')
-    # These are the route and the rule of a failover that coincides with the removal.
+    # Add the route and the routing rule that a failover during the link's removal would leave
+    # behind.
     lab.hosts[2].run('ip route add 10.77.0.1 via 10.88.0.1 table 21064 proto static && '
                      'ip rule add priority 21064 to 10.77.0.1 ipproto 6 lookup 21064')
     gfs2.reload_dlmd(cluster[2])
@@ -292,7 +293,7 @@ def test_only_link_between_two_other_nodes_cannot_be_removed(lab):
 @pytest.mark.parametrize('dropped', ['iifname eth0', 'iifname eth0 tcp dport 21064'],
                          ids=['everything', 'only-dlm'])
 def test_dlm_fails_over_to_a_slow_link(lab, dropped):
-    """The replies on link 1 take longer than a ping round."""
+    """The round-trip time of link 1 is longer than the interval between two pings."""
     filesystem = mount_and_write(configuration.start_cluster(lab))
     lab.hosts[3].run('exec tc qdisc add dev eth1 root netem delay 60ms')
     since = lab.cursor()
@@ -521,7 +522,7 @@ def test_dlmd_does_not_evict_a_node_before_the_failure_timeout(lab):
     lab.hosts[1].run('exec vcsctl cluster set failure_timeout=60000')
     since = lab.cursor()
     lab.network.partition([1, 2], [3])
-    # Nothing must happen, so there is no event to wait for.
+    # Nothing is expected to happen, so there is no event to wait for.
     lab.sleep(45)
     assert not lab.events.find('^off', source='power', since=since)
     lab.network.heal()

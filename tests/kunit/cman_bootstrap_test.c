@@ -352,7 +352,7 @@ static void running_unknown_node_blocks_formation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* Node 3's older nodelist contains an additional node, so nodes 1 and 2 form no cluster. */
+/* Node 3's older nodelist contains an additional node, so nodes 1 and 2 do not form a cluster. */
 static void nodelist_mismatch_blocks_formation_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 4, false);
@@ -452,7 +452,7 @@ static void wait_for_all_delays_formation_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_VIEW, 0));
 }
 
-/* An acceptor makes no promise until it has received the proposer's options in a HELLO. */
+/* An acceptor does not send a promise until it has received the proposer's options in a HELLO. */
 static void no_promise_before_proposer_heartbeat_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);

@@ -104,7 +104,7 @@ static void isolated_node_loses_quorum_test(struct kunit *test)
 {
 	struct sm_world *w = create_corosyncd_world(test, 3);
 
-	/* The minority loses its quorum immediately. */
+	/* The minority loses quorum immediately. */
 	w->cut[0] = ~0ULL;
 	w->cut[1] = BIT_ULL(0);
 	w->cut[2] = BIT_ULL(0);

@@ -291,7 +291,7 @@ static void staggered_link_recovery_evicts_no_node_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 }
 
-/* Isolate all nodes for @ticks, then reconnect nodes 1 and 2, which have a quorum. */
+/* Isolate all nodes for @ticks, then reconnect nodes 1 and 2, which together have quorum. */
 static void simulate_outage(struct sm_world *w, u32 ticks)
 {
 	u32 n;

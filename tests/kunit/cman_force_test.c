@@ -591,7 +591,10 @@ static void inquorate_member_refuses_stale_forced_nodelist_test(struct kunit *te
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 2);
 }
 
-/* Both sides have forced quorum. The forced nodelist with the higher version has the older base. */
+/*
+ * Both sides have forced quorum. The forced nodelist with the higher version is based on the older
+ * nodelist.
+ */
 static void forced_nodelist_with_newer_base_is_kept_test(struct kunit *test)
 {
 	struct sm_world *w = create_forced_quorum_world(test);

@@ -302,8 +302,8 @@ static void wait_for_fence_request(struct sm_world *w, u32 nodeid, struct sm_see
 }
 
 /*
- * Nodes 4 and 5 have left. Then node 2 fails, and node 3 fails while node 5 is being fenced. Fences
- * that were requested before node 3 was fenced must be repeated.
+ * Nodes 4 and 5 have left. Then node 2 fails, and node 3 fails while node 5 is being fenced. The
+ * nodes whose fences were requested before node 3 was fenced must be fenced again.
  */
 static void nonmember_fenced_too_early_is_fenced_again_test(struct kunit *test)
 {
@@ -356,8 +356,8 @@ static void nonmember_fenced_too_early_is_fenced_again_test(struct kunit *test)
 
 /*
  * Node 3 sees new incarnations of nodes 2 and 5, and fences nodes 1 and 4. Node 3 is then isolated
- * for a while. Another partition may have admitted any node in that time, so the fences must be
- * repeated.
+ * for a while. Another partition may have admitted any node in that time, so nodes 1 and 4 must be
+ * fenced again.
  */
 static void fences_are_repeated_after_isolation_test(struct kunit *test)
 {

@@ -110,7 +110,7 @@ static void rebooted_node_joins_once_all_are_confirmed_off_test(struct kunit *te
 	}
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
 
-	/* The confirmations have served their purpose, so the return of node 2 is not logged. */
+	/* Node 5 is a member now, so no cancelled confirmation is logged when node 2 returns. */
 	reboot_node(w, 1);
 	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_FALSE(test, sm_has_logged(&w->nodes[4], CMAN_LOG_CONFIRMATION_CANCELLED));
@@ -211,7 +211,10 @@ static void returned_node_blocks_a_join_until_it_stores_the_nodelist_test(struct
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, BIT(0) | BIT(1) | BIT(4));
 }
 
-/* Without a stored copy, all remaining nodes could show the old nodelist again after reboots. */
+/*
+ * If no remaining node had stored the forced nodelist, they could all advertise the old nodelist
+ * again after rebooting.
+ */
 static void forced_nodelist_is_sent_only_after_it_is_stored_test(struct kunit *test)
 {
 	struct sm_world *w = fail_three_of_five_nodes(test, true);
@@ -223,7 +226,9 @@ static void forced_nodelist_is_sent_only_after_it_is_stored_test(struct kunit *t
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
 }
 
-/* A heartbeat from an outdated node does not show that node 5 was running at the forced quorum. */
+/*
+ * A heartbeat from an outdated node does not show that node 5 was running when quorum was forced.
+ */
 static void heartbeat_of_an_outdated_node_does_not_unblock_a_join_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);

@@ -623,8 +623,9 @@ static void withdrawal_calls_ended_exactly_once_test(struct kunit *test)
 }
 
 /*
- * A listener sends no join request while an earlier listener of the same name is still leaving the
- * group. Otherwise, the group would ignore the request, and the core would retry forever.
+ * A listener does not send a join request while an earlier listener of the same name is still
+ * leaving the group. Otherwise, the group would ignore the request, and the core would retry
+ * forever.
  */
 static void group_join_waits_for_old_listener_to_leave_test(struct kunit *test)
 {

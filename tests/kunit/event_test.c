@@ -273,7 +273,7 @@ static void log_entries_are_sent_once_in_order_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* Events use up no sequence numbers while there is no subscriber. */
+/* Events do not consume sequence numbers while there is no subscriber. */
 static void unsubscribed_period_leaves_no_seq_gap_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);

@@ -160,7 +160,8 @@ static void start_storage_fence(struct world *world, u64 cookie)
 }
 
 /*
- * A storage fence is repeated, as the member may have registered its key again (reserve.rst, R5).
+ * A storage-fenced member is fenced again, because it may have registered its key again
+ * (reserve.rst, R5).
  */
 static void storage_fence_is_repeated_test(struct kunit *test)
 {

@@ -230,7 +230,7 @@ static void cancel_notifies_daemon_once_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.cancelled_id, 1);
 	KUNIT_EXPECT_EQ(test, -ESTALE, complete_as_owner(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
-	/* A second cancel is harmless and sends no event. */
+	/* A second cancel is harmless and does not send an event. */
 	vcs_fence_upcall.cancel(request);
 	KUNIT_EXPECT_EQ(test, seen.cancelled, 1);
 }

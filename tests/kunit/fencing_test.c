@@ -252,7 +252,7 @@ static void lost_fence_result_is_resent_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
 	world_install_view(world, N1 | N2 | N4 | N5, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, fence_is_complete(world, 3));
-	/* The result was resent; the fence was not repeated. */
+	/* The result was resent; the node was not fenced again. */
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 	world_expect_same_fence_lists(world);
 }

@@ -222,8 +222,8 @@ static void r2_key_removal_is_verified(struct kunit *test)
 }
 
 /*
- * If a fence request is cancelled before the reply to READ KEYS arrives, the module sends no
- * preempt, because the target may have rejoined by then.
+ * If a fence request is cancelled before the reply to READ KEYS arrives, the module does not
+ * preempt the key, because the target may have rejoined by then.
  */
 static void r2_cancelled_request_preempts_nothing(struct kunit *test)
 {

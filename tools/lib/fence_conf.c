@@ -710,7 +710,10 @@ bool path_is_writable_only_by_root(const char *path, char *reason, size_t len)
 	return true;
 }
 
-/* Returns true if an option value begins with the path of a regular file, and sets @path. */
+/*
+ * Returns true if an option value begins with the path of a regular file. That path is stored in
+ * @path.
+ */
 static bool extract_file_path_from_option(const char *value, char *path)
 {
 	struct stat st;

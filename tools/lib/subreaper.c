@@ -77,8 +77,8 @@ static void kill_command_tree(pid_t command)
 }
 
 /*
- * Returns true if the command has exited, and reaps any other exited children. The command itself
- * is left a zombie, so that its process group ID cannot be reused.
+ * Reaps exited children other than the command. Returns true if the command has exited. The command
+ * itself is left a zombie, so that its process group ID cannot be reused.
  */
 static bool reap_orphans_and_poll_command(pid_t command, siginfo_t *info)
 {

@@ -22,7 +22,7 @@
 #define WATCHDOG_RUNNING_LINK	RUN_DIR "/watchdog"
 /*
  * Records that the watchdog took too long to reset the node in a fence test. While this file
- * exists, the daemon uses no watchdog.
+ * exists, the daemon does not use a watchdog.
  */
 #define WATCHDOG_TOO_SLOW_FILE	STATE_DIR "/watchdog-too-slow"
 

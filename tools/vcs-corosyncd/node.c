@@ -172,7 +172,7 @@ static void on_leave_request(struct vcs_bridge *bridge, uint64_t seq, enum vcs_u
 	     how == VCS_UB_HOW_CLEAN))
 		return;
 	/*
-	 * In a forced leave, send no message. The peers notice when the daemon leaves the CPG
+	 * In a forced leave, do not notify the peers. They notice when the daemon leaves the CPG
 	 * group.
 	 */
 	if (node->phase == NODE_ACTIVE)

@@ -136,8 +136,8 @@ static void request_fence(const struct link *node, const char *reason)
 }
 
 /*
- * Return the nodes to evict in order to eliminate the bad links in @to_resolve, or 0 if the
- * eviction would lose quorum.
+ * Return the nodes to evict in order to eliminate the bad links in @to_resolve, or 0 if the cluster
+ * would then lose quorum.
  */
 static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 			       const uint64_t *to_resolve)
@@ -152,8 +152,9 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 	if (victims & view->lossy)
 		return 0;
 	/*
-	 * Evicting @victims would lose quorum, so evict the nodes at the other ends of their bad
-	 * links instead. This fallback cannot work if a bad link connects two of @victims.
+	 * The cluster would lose quorum without @victims, so evict the nodes at the other ends of
+	 * their bad links instead. This fallback cannot work if a bad link connects two of
+	 * @victims.
 	 */
 	for (i = 0; i < view->nr; i++)
 		if ((victims & BIT(i)) && (to_resolve[i] & victims))
@@ -195,7 +196,7 @@ void evict_partitioned_nodes(const struct link *nodes, size_t nr, size_t local,
 	/*
 	 * Evict nodes only for the "expired" links, which have been broken long enough. But first
 	 * check that the cluster would stay quorate if all broken links had to be resolved by
-	 * eviction. If it would not, evict no node.
+	 * eviction. If it would not, do not evict any node.
 	 */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;

@@ -262,7 +262,10 @@ static void apply_config(void)
 		failover_del_loopback_address(&self->addr[0]);
 }
 
-/* Update @links. Returns false if the configuration is unknown, and the routes must stay. */
+/*
+ * Update @links. Returns false if the link configuration is unknown; the caller must then leave the
+ * routes unchanged.
+ */
 static bool read_config(struct cluster_links *links)
 {
 	if (cluster_links_update(links, client, cluster))

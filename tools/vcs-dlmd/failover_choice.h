@@ -63,11 +63,12 @@ struct failover_choice {
  */
 void failover_choose_link(struct failover_choice *choice, unsigned int replied);
 /*
- * Call this once in each round, before failover_choose_link(). Returns true if the caller must test
- * TCP on the chosen link, and pass the result to failover_record_tcp_test().
+ * Call this once in each round, before failover_choose_link(). Returns true if a TCP test of the
+ * chosen link is due. The caller must then run the test and pass its result to
+ * failover_record_tcp_test().
  */
 bool failover_count_down_to_tcp_test(struct failover_choice *choice, unsigned int replied);
-/* Call this once in each round. Returns true if a report of the peer has rejected the link. */
+/* Call this once in each round. Returns true if the peer's fault report has ruled out the link. */
 bool failover_handle_peer_report(struct failover_choice *choice, unsigned int replied);
 /* Returns true if the chosen link has been rejected and replaced by another link in @replied. */
 bool failover_record_tcp_test(struct failover_choice *choice, unsigned int replied, bool passed);

@@ -20,7 +20,7 @@
 #define SEND_BUFFER	(8 << 20)
 /* Limit for one call of ping_receive(), so that a flood on one link cannot starve the others. */
 #define RECEIVE_BUDGET	1024
-/* A slow link replies in a later round than it was pinged in, but is better than no link. */
+/* Replies over a slow link arrive in a later round, but a slow link is better than no link. */
 #define REPLY_AGE_MAX_ROUNDS	(1000 / FAILOVER_ROUND_MS)
 
 /* An ICMP or ICMPv6 echo message. */

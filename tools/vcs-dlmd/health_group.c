@@ -483,8 +483,8 @@ static void advance_recovery(void)
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
 	/*
-	 * Send no report while this node is leaving the group. A report would make the peers reset
-	 * connections that the DLM is closing.
+	 * Do not send a report while this node is leaving the group. A report would make the peers
+	 * reset connections that the DLM is closing.
 	 */
 	if (phase == PHASE_SEND_REPORT && !leaving && send_health_report(&own, recovery))
 		phase = PHASE_WAIT_REPORTS;

@@ -7,7 +7,7 @@
 
 /* Open the log at its oldest record. Returns the file descriptor, or -1 with errno set. */
 int kmsg_open(void);
-/* Call @handle for each unread message of the kernel. Messages from user space are skipped. */
+/* Call @handle for each unread kernel message. Messages from user space are skipped. */
 void kmsg_read(int fd, void (*handle)(uint64_t seq, const char *message, void *arg), void *arg);
 
 #endif

@@ -130,7 +130,7 @@ static bool ls_prepare_journal_recovery(struct lockspace *ls)
 }
 
 /*
- * A mount that may be the first one gets no delay. It would wait out the delay in
+ * Do not delay a mount that may be the first mounter. It would wait out the delay in
  * control_first_done(). If the next recovery cut the delay short, that function would race with
  * GFS2's control thread, and could leave an old generation in the control lock, which blocks all
  * further mounts.

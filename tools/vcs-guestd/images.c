@@ -228,7 +228,10 @@ static bool is_newer_file(const char *path, const struct stat *image)
 	       !timespec_is_before(&status.st_mtim, &image->st_mtim);
 }
 
-/* Returns true if a backing file is newer than @image, and leaves @chain at that file. */
+/*
+ * Advances @chain to the first backing file that is newer than @image. Returns false if there is
+ * none.
+ */
 static bool find_newer_backing_file(struct chain *chain, const struct stat *image)
 {
 	while (backing_chain_next(chain))

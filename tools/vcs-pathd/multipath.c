@@ -120,8 +120,8 @@ bool multipath_exclude_path(const struct path *path)
 	char prefix[PATH_NAME_SIZE + 1], rest[LINE_SIZE], map[PATH_NAME_SIZE];
 
 	/*
-	 * Remove the path from multipathd even if it is in no map. Otherwise, multipathd would try
-	 * to add the path to a map at each reload.
+	 * Remove the path from multipathd even if it is not in any map. Otherwise, multipathd would
+	 * try to add the path to a map at each reload.
 	 */
 	snprintf(prefix, sizeof(prefix), "%s:", path->name);
 	if (multipathd_command(prefix, rest, "show paths raw format %%d:")) {

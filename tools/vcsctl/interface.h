@@ -12,8 +12,8 @@
 #define BOND_ADVICE_MAX	512
 
 /*
- * Returns true if the interfaces @a and @b are the same or share an underlying interface, and
- * stores the name of the shared interface in @common.
+ * Returns true if the interfaces @a and @b are the same or share an underlying interface. In that
+ * case, @common receives the name of the shared interface.
  */
 bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE]);
 

@@ -34,8 +34,8 @@ bool address_responds_to_ping(const struct link_addr *addr, int size);
 
 /*
  * Listen for incoming heartbeats for one second. A heartbeat shows that a running cluster has this
- * host in its nodelist. Returns true if a heartbeat arrives, and stores the sender's address in
- * @address.
+ * host in its nodelist. If a heartbeat arrives, stores the sender's address in @address and returns
+ * true.
  */
 bool detect_incoming_cluster_heartbeat(char *address, size_t len);
 

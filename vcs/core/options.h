@@ -34,7 +34,10 @@ struct vcs_options {
 	u32 callback_timeout_ms;
 	enum vcs_timeout_policy timeout_policy;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
-	/* This node joins no group until user space reports that fence agents have unfenced it. */
+	/*
+	 * This node does not join any group until user space reports that fence agents have
+	 * unfenced it.
+	 */
 	bool unfence_agent;
 	/*
 	 * The initial disk list, or NULL if none was given. The string is stored in the @rest

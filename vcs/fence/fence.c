@@ -216,8 +216,8 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	}
 	/*
 	 * Add a fence list entry only if the target is still a member or has failed. A failed
-	 * target may have no entry yet, because a view change adds no entry for a node that was in
-	 * no group.
+	 * target may have no entry yet, because a view change does not add an entry for a node that
+	 * was not in any group.
 	 */
 	m = vcs_view_member(view, msg->nodeid);
 	if (m ? m->incarnation != msg->incarnation : !msg->failed)

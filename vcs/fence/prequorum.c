@@ -361,7 +361,7 @@ static const char *prequorum_earlier_fence_method(const struct vcs_prequorum *pq
 		return CONFIRMED;
 	/*
 	 * Reuse the result of an earlier power fence in this view; otherwise a rebooted node would
-	 * be powered off again. A storage fence is always repeated, because the node may have
+	 * be powered off again. A storage-fenced node is always fenced again, because it may have
 	 * registered its key again.
 	 */
 	if (pq->incarnation && prequorum_is_for_current_view(pq) &&

@@ -21,7 +21,7 @@ u64 vcs_fence_report_if_lease_expired_locked(struct vcs_fencing *fencing,
  * Request that another node be fenced. Returns 0, -ENOENT if the incarnation is neither a member
  * nor waiting to be fenced, -EINVAL for the local node, -EAGAIN if too many requests are queued,
  * -ENOTCONN or -ESHUTDOWN if this node is not a member yet or is leaving, or -EOPNOTSUPP if the
- * provider lacks agreed messages.
+ * provider does not support agreed messages.
  */
 int vcs_request_fence_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			     const char *reason);

@@ -5,7 +5,7 @@
  * Some fence methods need the target to be prepared in advance; for example, persistent
  * reservations need the node's key on the disk. Unfencing is this preparation. Unfencing also
  * restores a fenced node's access to storage, so it must not run until the cluster has admitted the
- * node as a member. The node joins no group until unfencing is complete (reserve.rst, R1).
+ * node as a member. The node does not join any group until unfencing is complete (reserve.rst, R1).
  *
  * The disk list names the disks on which the node is unfenced. The join options give the initial
  * list, and user space supplies the list that belongs to each later nodelist.

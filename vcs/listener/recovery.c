@@ -60,8 +60,8 @@ static void format_finish_wait_reason(const struct vcs_group *group, char *wait_
 }
 
 /*
- * Return true if an external condition prevents the listener from starting or finishing, and store
- * the first such condition in @wait_cond. The conditions are re-evaluated after
+ * Return true if an external condition prevents the listener from starting or finishing. The first
+ * such condition is stored in @wait_cond. The conditions are re-evaluated after
  * vcs_subsys_notify_change_locked().
  *
  *	join		this node is not a member yet
@@ -613,7 +613,7 @@ void vcs_listeners_advance_recovery_locked(struct vcs_cluster *cluster)
 
 	lockdep_assert_held(&cluster->lock);
 	/*
-	 * Once this node is leaving or about to be evicted, send no more progress reports or
+	 * Once this node is leaving or about to be evicted, stop sending progress reports and
 	 * GROUP_LEAVE messages. After an eviction, the other members must treat the node as failed
 	 * and recover its state (safety.rst, G6).
 	 */

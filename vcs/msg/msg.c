@@ -57,7 +57,7 @@ struct vcs_outbox {
 	struct vcs_order order;
 	/*
 	 * Describes the provider's violation of the delivery guarantees, or "" if there was none.
-	 * After a violation, the replicated state is unreliable, so this node applies no more
+	 * After a violation, the replicated state is unreliable, so this node stops applying
 	 * messages and sends nothing but VCS_MSG_DIVERGED (safety.rst, G7).
 	 */
 	char violation[VCS_REASON_MAX + 1];

@@ -15,9 +15,10 @@ int vcs_outbox_setup(struct vcs_cluster *cluster);
 /* Stop submitting messages. Call before the provider's leave(), with no lock held. May sleep. */
 void vcs_outbox_shutdown(struct vcs_cluster *cluster);
 /*
- * Queue a message. Returns 0, -EOPNOTSUPP if the provider lacks agreed messages, -ENOTCONN if there
- * is no view yet or the provider is gone or faulty, or -ENOMEM or -EAGAIN on a temporary failure.
- * After a temporary failure, vcs_subsys_notify_change_locked() is called when a retry may succeed.
+ * Queue a message. Returns 0, -EOPNOTSUPP if the provider does not support agreed messages,
+ * -ENOTCONN if there is no view yet or the provider is gone or faulty, or -ENOMEM or -EAGAIN on a
+ * temporary failure. After a temporary failure, vcs_subsys_notify_change_locked() is called when a
+ * retry may succeed.
  */
 int vcs_outbox_queue_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 /* Empty the outbox. Call before the fencing and state transfer code sees a new view. */

@@ -191,7 +191,7 @@ class QemuHost(Host):
         if snapshot:
             self.lab.poll(lambda: self._monitor.command('query-status')['status'] != 'inmigrate',
                           BOOT_TIMEOUT, f'{self.name} to load its snapshot')
-            # The restored host may reboot immediately, so send no QMP command after this one.
+            # The restored host may reboot immediately, so this must be the last QMP command.
             self._monitor.command('cont')
         connection.submit('now').wait(BOOT_TIMEOUT)
         if not snapshot:

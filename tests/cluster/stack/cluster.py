@@ -93,7 +93,7 @@ class Cluster:
             node.wait_event('state', since, timeout, state='member')
 
     def form(self):
-        """Join all nodes and wait until they are in one view. Mount nothing."""
+        """Join all nodes and wait until they are in one view. Do not mount minigfs."""
         self.prepare()
         self.join()
         self.wait_members(self.nodeids)

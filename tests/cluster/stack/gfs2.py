@@ -115,7 +115,7 @@ def start_dlmd_process(cluster, *nodeids):
 
 
 def wait_dlmd_reloaded(node, since):
-    # The first of the two messages is from the old daemon.
+    # Wait for this message twice: the first occurrence is from the old daemon.
     node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since, count=2)
 
 

@@ -21,7 +21,7 @@ SHARED = '/mnt/1'
 TIMEOUT = 240
 DOMAIN = (process.SOURCE / 'guest/libvirt/counter.xml').read_text()
 
-# The hosts have no control groups, and no libvirt daemon but libvirtd.
+# The hosts have no control groups, and libvirtd is their only libvirt daemon.
 FILES = {
     'etc/libvirt/qemu.conf': '''\
 user = "root"

@@ -64,7 +64,7 @@ def kill_and_wait(job):
 def wait_unfence(hosts, pattern, timeout=30):
     """Wait until pattern matches "UNFENCE_STATE: UNFENCE_DETAIL"."""
     def read(host, path):
-        # The file does not exist before the join.
+        # Tolerate a missing file, because the file does not exist before the join.
         job = host.agent.submit('get', path)
         job.wait()
         return job.text().strip()

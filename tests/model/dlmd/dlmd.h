@@ -155,7 +155,7 @@ extern const char *const ls_names[LOCKSPACES];
 
 /* main.c */
 extern bool faults_over;
-extern bool reloads_over;	/* send no more SIGHUPs: each reload postpones link resets */
+extern bool reloads_over;	/* stop sending SIGHUP: each reload postpones link resets */
 
 /* daemon.c */
 void daemon_start(struct node *node);

@@ -591,7 +591,7 @@ static void withdraw_thread(void *arg)
 	stop_fs_tasks(fs);
 	dlm_lock(gfs2_lockspace(fs), LOCK_JOURNAL + fs->journal, MODE_NONE);
 	send_uevent(fs, "offline", fs->journal, "");
-	/* Since Linux 6.18, GFS2 goes on even if the uevent is not acknowledged. */
+	/* Since Linux 6.18, GFS2 continues even if the uevent is not acknowledged. */
 	task_sleep(5 * SECOND);
 	release_lockspace(fs, WITHDRAWN);
 }

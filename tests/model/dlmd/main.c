@@ -235,8 +235,8 @@ static void wait_for_all_fs(fs_test_fn test, const char *what)
 }
 
 /*
- * Returns true if @fs is mounted, and retries a refused mount. Returns false if the node is
- * isolated or its daemon was killed, because that node is about to reboot.
+ * Retries the mount if it was refused. Returns true if @fs is mounted, unless the node is isolated
+ * or its daemon was killed, because such a node is about to reboot.
  */
 static bool poll_mounted_and_retry(struct gfs2 *fs)
 {

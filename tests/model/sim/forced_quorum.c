@@ -366,8 +366,8 @@ static void confirm_node_off(u32 i, u32 n)
 }
 
 /*
- * Like "vcsctl quorum force" on host @i. The hosts that are silent must be off, and lose votes.
- * With @extra_votes, the host can keep its cluster quorate after the others are fenced.
+ * Like "vcsctl quorum force" on host @i. The silent hosts must be off; they lose their votes. With
+ * @extra_votes, the host can keep its cluster quorate after the others are fenced.
  */
 static bool force_quorum_with_extra_votes(u32 i, u32 extra_votes)
 {
@@ -579,7 +579,10 @@ static cman_set lose_hosts_with_latest_nodelist(void)
 /* Return false if the seed should end. Otherwise, host *@forcer has forced quorum. */
 static bool force_quorum_without(cman_set missing, u32 *forcer)
 {
-	/* Most of the rule concerns several survivors, so skip most seeds that have only one. */
+	/*
+	 * Most of rule T5 matters only with several survivors, so skip most seeds that have only
+	 * one.
+	 */
 	if (cman_set_weight(all_hosts & ~missing) < (chance(100) ? 1 : 2))
 		return false;
 	boot_rate = 1000;
@@ -616,7 +619,7 @@ static void run_seed(uint64_t seed)
 		hosts[i].stays_off = chance(100);
 		hosts[i].fence_rate = chance(200) ? 50 : 1000;
 	}
-	/* Keep the first cluster alive for long, so that fenced nodes can try to rejoin it. */
+	/* Keep the first cluster alive long enough for fenced nodes to try to rejoin it. */
 	hosts[forcer].fence_rate = 3;
 	inject_faults();
 }

@@ -917,7 +917,10 @@ static void test_withdrawal_is_handled_without_a_listener(void **state)
 	assert_false(used_null_listener);
 }
 
-/* GFS2 may send no uevent, so only the poll limits how long it can release locks. */
+/*
+ * GFS2 might not send a uevent, so only polling limits how long a withdrawn GFS2 can keep releasing
+ * locks.
+ */
 static void test_withdrawals_are_polled_every_second(void **state)
 {
 	int ms = lockspaces_poll_withdrawals();
@@ -929,7 +932,7 @@ static void test_withdrawals_are_polled_every_second(void **state)
 	expect_assert_failure(lockspaces_poll_withdrawals());
 }
 
-/* Only a lockspace of GFS2 can be abandoned. Stopping it would call into the freed filesystem. */
+/* Only a GFS2 lockspace can be abandoned. Stopping it would call into the freed filesystem. */
 static void test_abandoned_lockspace_is_fatal_and_is_not_stopped(void **state)
 {
 	struct lockspace *ls = add_started_lockspace(GFS2_NOT_WITHDRAWN);

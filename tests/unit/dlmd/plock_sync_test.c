@@ -263,7 +263,10 @@ static int effective_lock_mode(const struct process *process, uint64_t byte)
 {
 	if (drained)
 		return process->held[byte];
-	/* Assume no lock: a kill during a lock request releases all locks of the process. */
+	/*
+	 * Treat the byte as unlocked: a kill during a lock request releases all locks of the
+	 * process.
+	 */
 	if (process->killed || process->uncertain[byte])
 		return 0;
 	return process->held[byte] == 2 && is_downgrading(process, byte) ?

@@ -640,8 +640,8 @@ static void both_power_supplies_are_off_before_either_is_turned_on(void **state)
 			    "result\nleft on\nright on\n");
 
 	/*
-	 * A failed "on" does not fail the fence. No further "on" is run, because that action could
-	 * race with the "off" of a later fence.
+	 * A failed "on" does not fail the fence. The remaining "on" actions are skipped, because
+	 * they could race with the "off" of a later fence.
 	 */
 	o = fence_with_three_levels("left-off|right-*");
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);

@@ -217,7 +217,7 @@ static void fstab_entry_is_reported_unless_its_device_has_gfs2(void **state)
 	assert_true(fstab_entry_is_reported_unavailable(0));
 }
 
-/* Node 1 is local and has a quorum, node 2 is live, and node 3 is missing. */
+/* Node 1 is local and quorate, node 2 is live, and node 3 is missing. */
 static void setup_cluster_snapshot(void)
 {
 	add_device("sda", INTACT, false);

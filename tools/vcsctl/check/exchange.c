@@ -8,8 +8,8 @@
  *
  * Pings need no additional port in the firewall and, unlike group messages, work before the join
  * and without quorum. No group is involved, so a stalled responder cannot block the cluster.
- * Replies can be forged, so the result is only informational. Only "vcsctl disk add" and
- * "vcsctl disk remove" act on the digests: they wait until all digests match. A reply also lists
+ * Replies can be forged, so "vcsctl check" only reports them. "vcsctl disk add" and
+ * "vcsctl disk remove" do act on the digests: they wait until all digests match. A reply also lists
  * the links that the node needs, which "vcsctl link remove" refuses to remove.
  */
 #include <endian.h>
@@ -170,7 +170,7 @@ unsigned int find_needed_links(struct vcs_client *client, const char *cluster)
 	if (!cluster_links_update(&links, client, cluster))
 		return 0;
 	for (const struct node_links *peer = links.nodes; peer < links.nodes + links.nr; peer++) {
-		/* The route to a failed peer stays until that peer returns. */
+		/* The failover route to a failed peer stays in place until that peer returns. */
 		if (!peer_is_sending_heartbeats(peer))
 			continue;
 		needed |= 1U << link_used_by_dlm(peer);

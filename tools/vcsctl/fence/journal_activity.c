@@ -135,8 +135,8 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 	}
 	/*
 	 * Tolerate one unexplained active journal for each live peer whose journal ID is unknown.
-	 * Tolerate none if a missing node has the filesystem mounted, because that node could be
-	 * the writer.
+	 * Do not tolerate any if a missing node has the filesystem mounted, because that node could
+	 * be the writer.
 	 */
 	peers.tolerated = used_by_missing_node ? 0 : unidentified;
 	return peers;

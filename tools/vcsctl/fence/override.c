@@ -118,8 +118,8 @@ static bool node_is_declared_off(const struct override *override, uint32_t nodei
 
 /*
  * After a forced quorum, a booting node may need confirmations before it can join the running
- * cluster (safety.rst, T5). It has no view yet, so only their heartbeats identify the members.
- * Returns an array with the IDs of these nodes, or NULL in any other situation.
+ * cluster (safety.rst, T5). It has no view yet, so it can identify the members only by their
+ * heartbeats. Returns an array with the IDs of these nodes, or NULL in any other situation.
  *
  * The array never includes a node that is declared off. Such a node may have been cut off from the
  * network a moment ago, and its disk heartbeat is then the only sign that it is running.
@@ -648,8 +648,8 @@ static int check_no_journal_activity(const struct override *override, unsigned i
 
 /*
  * Returns true if any node uses vcs_dlm. Such a node is recognized by its lockspace groups, which
- * have the level "fs". No groups are listed until this node has joined, so it also counts if
- * vcs_dlm is loaded here.
+ * have the level "fs". No groups are listed until this node has joined, so also return true if
+ * vcs_dlm is loaded on this host.
  */
 static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
 {

@@ -620,7 +620,10 @@ static json_t *filter_lockspace_listeners(json_t *listeners)
 	return listeners;
 }
 
-/* Print the lockspaces that are recovering and so grant no locks. Returns true if there are any. */
+/*
+ * Print the lockspaces that cannot grant locks because they are recovering. Returns true if there
+ * are any.
+ */
 static bool print_recovering_lockspaces(const struct locks *locks)
 {
 	const json_t *lockspace;
