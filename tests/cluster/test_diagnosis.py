@@ -96,7 +96,7 @@ def run_fence_tests(lab, files):
     assert_check_reports(
         first, 'OK    node3     fence device: ok, the node is on; last tested on 20',
         'WARN  node2     fence device: ok, the node is on; never tested',
-        'WARN  state     member, quorate, but one more node failure loses quorum')
+        'WARN  state     member, quorate, but the cluster would lose quorum if another node failed')
     third.wait_up()
 
     # A misconfigured fence device must not prevent a test of the device "board". The test of

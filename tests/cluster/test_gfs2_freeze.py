@@ -280,7 +280,7 @@ def test_second_dlm_recovery_waits_for_a_running_gfs2_replay(lab):
 
     since = lab.cursor()
     lab.hosts[4].kill()
-    lab.wait_for(r'replayed \d+ journals', replayer, 'dlmd', since)
+    lab.wait_for(r'replayed \d+ journal', replayer, 'dlmd', since)
     gfs2.wait_fault_reported(filesystem.cluster.select([3 - replayer, replayer]),
                              f'replay:{replayer}', lab.now() + REPORT_SECONDS)
     assert not filesystem.cluster[replayer].find_kernel_messages(r'dlm_recover \d+$', since)
@@ -313,7 +313,7 @@ def test_freeze_during_a_slow_replay_of_another_filesystem_causes_no_eviction(la
     lab.disk.hold(1, statfs, BLOCK_BYTES)
     cluster[1].wait_kernel_message('gfs: remove member 3', since)
     lab.hosts[4].kill()
-    lab.wait_for(r'gfs: replayed \d+ journals', 1, 'dlmd', since)
+    lab.wait_for(r'gfs: replayed \d+ journal', 1, 'dlmd', since)
     freeze = lab.hosts[1].start(FREEZE)
     lab.sleep(CALLBACK_TIMEOUT + 2 * REPORT_SECONDS)
     assert lab.disk.held_writes(1) and freeze.running
@@ -345,7 +345,7 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
     lab.hosts[replayer].start(f'exec dd if=/dev/zero of={busy.device} bs=4k count=1 oflag=direct')
     lab.poll(lambda: lab.disk.held_writes(replayer), what='a write to the second disk')
     lab.hosts[4].kill()
-    lab.wait_for(r'gfs: replayed \d+ journals', replayer, 'dlmd', since)
+    lab.wait_for(r'gfs: replayed \d+ journal', replayer, 'dlmd', since)
 
     lab.wait_for('fence required: fsfreeze', survivor, 'kernel', since,
                  timeout=CALLBACK_TIMEOUT + REPORT_SECONDS)
@@ -389,7 +389,7 @@ def test_dlmd_that_cannot_replay_stops_waiting_once_gfs2_resumed_on_a_peer(lab, 
     cluster.wait_members(sorted([replayer, peer]))
     cluster[replayer].dlmd.kill(signal.SIGCONT)
     lab.wait_for('cannot replay the journals on this node', replayer, 'dlmd', since)
-    lab.wait_for(r'replayed \d+ journals' if peer_can_replay else 'cannot replay', peer, 'dlmd',
+    lab.wait_for(r'replayed \d+ journal' if peer_can_replay else 'cannot replay', peer, 'dlmd',
                  since)
     gfs2.wait_reported(cluster[replayer], 'status', 'waiting for +nothing')
     filesystem.write_on_all([replayer, peer])

@@ -216,7 +216,7 @@ def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
              what='GFS2 to wait for the lock of the journal')
     since = lab.cursor()
     lab.power.set_mode('normal')
-    lab.wait_for('replayed 1 journals', 1, 'dlmd', since)
+    lab.wait_for('replayed 1 journal', 1, 'dlmd', since)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
 
@@ -265,7 +265,7 @@ def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
     since = lab.cursor()
     lab.hosts[1].kill()
 
-    lab.wait_for('gfs: replayed [1-9]+ journals of failed nodes', 2, 'dlmd', since)
+    lab.wait_for('gfs: replayed [1-9]+ journals? of failed nodes', 2, 'dlmd', since)
     unmount.result(120)
     filesystem.verify_synced_writes(2)
     filesystem.mount(3)

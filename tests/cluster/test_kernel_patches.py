@@ -488,7 +488,7 @@ def test_dlmd_retries_a_failed_journal_replay_on_a_filesystem_with_small_blocks(
                                                               mkfs_options='-b 512 -r 32')
     since = lab.cursor()
     filesystem.restore_device(3)
-    lab.wait_for(r'replayed 1 journals of failed nodes \([1-9]', 3, 'dlmd', since)
+    lab.wait_for(r'replayed 1 journal of failed nodes \([1-9]', 3, 'dlmd', since)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.write_on_all([3])
     filesystem.unmount(1, 3)

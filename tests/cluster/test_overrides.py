@@ -642,7 +642,7 @@ def test_expected_votes_of_corosync_do_not_override_the_quorum(lab):
     lab.network.partition([1], [2, 3])
     host = lab.hosts[1]
     lab.poll(lambda: 'Activity blocked' in host.try_run('corosync-quorumtool')[1],
-             what='corosync to lose its quorum')
+             what='corosync to lose quorum')
     host.try_run('corosync-quorumtool -e 1')
     assert 'Activity blocked' not in host.try_run('corosync-quorumtool')[1]
     lab.sleep(10)

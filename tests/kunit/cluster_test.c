@@ -308,10 +308,11 @@ static void message_calls_need_agreed_msg_feature_test(struct kunit *test)
 	cluster = fake_join_as_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, "", 1));
-	expect_refusal_logged(test, cluster, "message: provider lacks agreed messages (-95)");
+	expect_refusal_logged(test, cluster,
+			      "message: provider does not support agreed messages (-95)");
 	vcs_submit_ready(cluster);
 	expect_refusal_logged(test, cluster,
-			      "vcs_submit_ready(): provider lacks agreed messages (-95)");
+			      "vcs_submit_ready(): provider does not support agreed messages (-95)");
 	fake_end_cluster(test, cluster);
 }
 

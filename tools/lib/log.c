@@ -77,7 +77,8 @@ void log_text(int priority, const char *fmt, ...)
 	if (out.lost) {
 		char lost[64];
 
-		snprintf(lost, sizeof(lost), "%u log messages were dropped", out.lost);
+		snprintf(lost, sizeof(lost), "%u log message%s dropped", out.lost,
+			 out.lost == 1 ? " was" : "s were");
 		if (send_to_syslog(LOG_WARNING, lost))
 			out.lost = 0;
 	}

@@ -166,8 +166,9 @@ static const char *orphans_open_disk_and_replay(const struct orphans *orphans)
 		return open_error;
 	/* Log the result, except for the first mount of a clean filesystem. */
 	if (!error && (stats.journals || orphans->seen_failure || orphans->results_requested))
-		log_text(LOG_NOTICE, "%s: replayed %u journals of failed nodes (%u blocks)",
-			 orphans->ls_name, stats.journals, stats.blocks);
+		log_text(LOG_NOTICE, "%s: replayed %u journal%s of failed nodes (%u block%s)",
+			 orphans->ls_name, stats.journals, stats.journals == 1 ? "" : "s",
+			 stats.blocks, stats.blocks == 1 ? "" : "s");
 	return error;
 }
 
@@ -187,8 +188,8 @@ void orphans_mark_replayed_journals_clean(const struct orphans *orphans, uint64_
 			 "%s: cannot verify on this node that the replayed journals are marked clean: %s",
 			 orphans->ls_name, error);
 	else if (stats.journals)
-		log_text(LOG_NOTICE, "%s: marked %u journals clean that GFS2 had already replayed",
-			 orphans->ls_name, stats.journals);
+		log_text(LOG_NOTICE, "%s: marked %u journal%s clean that GFS2 had already replayed",
+			 orphans->ls_name, stats.journals, stats.journals == 1 ? "" : "s");
 }
 
 bool orphans_request_journal_ids(struct orphans *orphans)

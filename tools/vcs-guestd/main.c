@@ -40,7 +40,7 @@ static const char usage_text[] = "usage: vcs-guestd [-f] [-l LINK] [-s SCHEME] C
 "host then reboots unless a new daemon starts within 30 seconds.\n"
 "\n"
 "  -f, --foreground      do not detach, and log to standard error\n"
-"  -l, --link LINK       send the data of migrations over this link, 0 to 3; default 0\n"
+"  -l, --link LINK       send migration traffic over this link, 0 to 3; default 0\n"
 "  -s, --scheme SCHEME   libvirt URI scheme for migrations in a drain; default qemu+ssh\n"
 "  -h, --help            print this help\n";
 

@@ -37,7 +37,7 @@
 #define PROBLEM_KEYS_VOLATILE \
 	"the disk loses its keys on power loss (no APTPL), which would reboot all nodes"
 #define PROBLEM_SINGLE_PATH \
-	"with two nodes and one path, a slow PREEMPT lets the survivor's lease expire, so both nodes reboot; add a path"
+	"with two nodes and one path, a slow PREEMPT could expire the survivor's lease and reboot both nodes; add a path"
 
 /*
  * Returns 1 if the keys on the disk behind @path survive a power loss, 0 if they do not, or a

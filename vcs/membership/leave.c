@@ -235,7 +235,8 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 								     -EBUSY;
 	} else if (stateful) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"forced leave with %u stateful listeners still registered", stateful);
+			"forced leave with %u stateful listener%s still registered", stateful,
+			stateful == 1 ? "" : "s");
 		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED,
 						  "forced leave");
 	} else {
@@ -286,8 +287,8 @@ static void evict_with_policy_locked(struct vcs_cluster *cluster, const char *re
 		return;
 	stateful = vcs_listeners_nr_stateful_locked(cluster);
 	vcs_log(cluster, VCS_LOG_EVICTED, cluster->local_nodeid,
-		cluster->incarnation, "%s, with %u stateful listeners still registered", reason,
-		stateful);
+		cluster->incarnation, "%s, with %u stateful listener%s still registered", reason,
+		stateful, stateful == 1 ? "" : "s");
 	vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED, reason);
 	if (stateful && policy != VCS_ON_EVICTION_STOP)
 		vcs_self_fence(policy, cluster->name, reason);

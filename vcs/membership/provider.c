@@ -249,7 +249,8 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 	if (cluster->provider_calls_closed)
 		return -ESHUTDOWN;
 	if (!vcs_supports_agreed_msgs(cluster))
-		return vcs_log_rejected_call(cluster, "message", "provider lacks agreed messages",
+		return vcs_log_rejected_call(cluster, "message",
+					     "provider does not support agreed messages",
 					     -EOPNOTSUPP);
 	if (cluster->state == VCS_CLUSTER_SUSPENDED)
 		return vcs_log_rejected_call(cluster, "message", "the provider is disconnected",
@@ -297,7 +298,8 @@ void vcs_submit_ready(struct vcs_cluster *cluster)
 			vcs_outbox_kick(cluster);
 		else
 			vcs_log_rejected_void_call(cluster, __func__,
-						   "provider lacks agreed messages", -EOPNOTSUPP);
+						   "provider does not support agreed messages",
+						   -EOPNOTSUPP);
 	}
 	mutex_unlock(&cluster->lock);
 }

@@ -249,7 +249,7 @@ class MinigfsDemo(FailoverDemo):
                     return record.time
             except layout.BadBlock:
                 continue
-        raise CheckFailed('no survivor writes to the slots of the failed node')
+        raise CheckFailed('no survivor has written to the slots of the failed node')
 
     def verify_synced_writes(self, keep):
         self.narrator.print_headline("the checker reads the disk's log")

@@ -127,7 +127,7 @@ class QemuHost(Host):
             finally:
                 self.stop_machine()
         else:
-            raise LabError(f'no host boots with a working timer:\n{self.console_tail()}')
+            raise LabError(f'every boot came up without a working timer:\n{self.console_tail()}')
         self._disk_backend = backend
         self.state = 'off'
 

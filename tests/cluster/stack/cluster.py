@@ -184,11 +184,11 @@ class Cluster:
         for other in self.select(survivors):
             state = other.members(), other.waiting_for()
             if state != (survivors, f'fence:{nodeid}'):
-                raise CheckFailed(f'node {other.nodeid} does not wait for the fence: {state}')
+                raise CheckFailed(f'node {other.nodeid} is not waiting for the fence: {state}')
         if self.lab.events.find('replayed the journal', source='kernel', since=since):
             raise CheckFailed(f'a journal was replayed before node {nodeid} was fenced')
         if node.minigfs_counter('committed') != committed:
-            raise CheckFailed(f'node {nodeid} has committed after its eviction')
+            raise CheckFailed(f'node {nodeid} committed a transaction after its eviction')
 
     def wait_commits(self, *nodeids, count=20):
         """Wait until each of these nodes has committed count more minigfs transactions."""

@@ -391,7 +391,7 @@ class Gfs2:
         host = self.cluster.select(nodeids)[0].host
         status, output = host.try_run(f'fsck.gfs2 -nq {self.device}', 200)
         replayed = (find('Journal replayed', source='kernel') or
-                    find(r'replayed [1-9]\d* journals', source='dlmd'))
+                    find(r'replayed [1-9]\d* journal', source='dlmd'))
         unexplained = WRONG_STATFS.sub('', output)
         if 'Found invalid inode' in unexplained and find(r'^off \d', source='power'):
             unexplained = UNWRITTEN_INODE.sub('', unexplained)

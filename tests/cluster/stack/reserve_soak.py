@@ -454,7 +454,7 @@ class IscsiSoak(Soak):
                 cluster.up(nodeid)
                 self._mount_and_write(nodeid)
             self.lab.sleep(1)
-        raise AssertionError(f'node {nodeid} does not use all paths again: {detail}')
+        raise AssertionError(f'node {nodeid} has not resumed using all paths: {detail}')
 
 
 class NvmeSoak(Soak):

@@ -68,7 +68,7 @@ static void power_off_after_leave(struct cluster_node *host)
 
 	for (i = 0; i < LOCKSPACES; i++)
 		if (fs[i].state == MOUNTED)
-			model_fail("node %u is out of the cluster with %s mounted, but still runs",
+			model_fail("node %u is out of the cluster with %s mounted, but is still up",
 				   host->nodeid, ls_names[i]);
 	cluster_power_off(host, "out of the cluster");
 }

@@ -123,7 +123,8 @@ void expect_no_qemu(struct sim_host *m, const char *event)
 
 	for_each_vm(vm)
 		if (domain_of(m, vm)->qemu > QEMU_IN_HOOK)
-			model_fail("node %u %s, but still runs %s", m->nodeid, event, vm->name);
+			model_fail("node %u %s, but is still running %s", m->nodeid, event,
+				   vm->name);
 }
 
 static uint64_t network_delay_ns(void)

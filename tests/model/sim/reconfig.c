@@ -667,7 +667,7 @@ static void run_old_nodelist_scenario(struct sim *sim)
 
 	for (i = 0; i < MANY - 1 && version; i++)
 		if (sim_current_incarnation(sim, i)->sm->quorate.reason == CMAN_Q_VOTES)
-			model_fail("node %u has lost its quorum", nodeid_of(sim, i));
+			model_fail("node %u has lost quorum", nodeid_of(sim, i));
 	if (!version)
 		add_node_while_node_15_is_off(sim, first, last);
 	else if (version == 2 && !sim->healed)

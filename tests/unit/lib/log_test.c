@@ -84,7 +84,7 @@ static void logging_reconnects_after_syslog_restart(void **state)
 	log_text(LOG_NOTICE, "to nobody");
 	open_fake_syslog_socket();
 	log_text(LOG_NOTICE, "to the next");
-	assert_non_null(strstr(read_syslog_line(), "]: 1 log messages were dropped"));
+	assert_non_null(strstr(read_syslog_line(), "]: 1 log message was dropped"));
 	assert_non_null(strstr(read_syslog_line(), "]: to the next"));
 }
 

@@ -129,7 +129,7 @@ static void check_reports_cluster_state(void **state)
 	write_conf("");
 	write_key();
 	vcsctl(&cmd_check, conf_path, "");
-	assert_output("WARN  state     member, quorate, but one more node failure loses quorum");
+	assert_output("WARN  state     member, quorate, but the cluster would lose quorum if");
 	assert_null(strstr(output, "FAIL  node 3"));
 
 	world.joined_s = time(NULL) + 60;

@@ -90,7 +90,7 @@ static void check_local_interfaces(struct check *check)
 			    interfaces_overlap(interfaces[other].name, interfaces[link].name,
 					       common))
 				check_report(check, CHECK_WARN, "links",
-					     "links %u and %u both use %s, so they fail together; give each link an interface of its own",
+					     "links %u and %u both use %s, so they would fail together; give each link an interface of its own",
 					     other, link, common);
 	}
 }

@@ -106,8 +106,8 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 	else if (votes <= vcs_json_int(cluster, "quorum") &&
 		 votes < vcs_json_int(cluster, "expected_votes"))
 		check_report(check, CHECK_WARN, "state",
-			     "member, quorate, but one more node failure %s quorum%s; bring the missing nodes back",
-			     vcs_json_int(cluster, "tie_breaker") ? "can lose" : "loses",
+			     "member, quorate, but the cluster %s lose quorum if another node failed%s; bring the missing nodes back",
+			     vcs_json_int(cluster, "tie_breaker") ? "could" : "would",
 			     vcs_json_int(cluster, "expected_votes") == 2 ?
 			     ", and after a reboot this node would wait for the second node" :
 			     "");

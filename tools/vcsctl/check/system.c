@@ -15,7 +15,7 @@
 
 #define MIN_FREE_BYTES	(1 << 20)
 #define RELOAD_MODULES \
-	"leave the cluster, stop vcs-pathd and vcs-watchdogd if they run, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again"
+	"leave the cluster, stop vcs-pathd and vcs-watchdogd if they are running, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again"
 
 /* Returns the name of a loaded module that differs from its installed file, or NULL. */
 static const char *find_outdated_loaded_module(void)

@@ -387,7 +387,7 @@ static int load_fence_devices(struct override *override)
 	config = config_load(conf->fence_path, error);
 	if (!config)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "cannot power the nodes off, because fence.conf is unusable: %s. Correct or rename the file",
+				   "cannot power off the nodes, because fence.conf is unusable: %s. Correct the file, or rename it to continue without fence devices",
 				   error);
 	for (i = 0; i < override->nr_nodes && config_serves_cluster(config, conf->cluster); i++) {
 		target = config_build_target(config, conf->cluster, override->nodes[i].nodeid);
