@@ -41,7 +41,7 @@ def test_cluster_up_joins_with_valid_files_and_reports_invalid_ones(lab):
         configuration.install(third, files)
         return status
 
-    def restart_third_unit():
+    def restart_unit_on_node_3():
         units[3] = configuration.start_unit(third)
         configuration.wait_members(first, [1, 2, 3])
 
@@ -76,14 +76,14 @@ def test_cluster_up_joins_with_valid_files_and_reports_invalid_ones(lab):
         assert status == 2 or command not in REJECTED_SETTINGS, command
         assert third.run('exec vcsctl cluster down lab') == 'lab: this node is not in the cluster'
         configuration.install(third, files)
-    restart_third_unit()
+    restart_unit_on_node_3()
     units[3].kill(signal.SIGTERM)
     assert units[3].wait() == 0
     configuration.wait_members(first, [1, 2])
     assert 'node3 (offline): left cleanly' in first.run('vcsctl status lab')
 
     # After an eviction, the unit's process exits with an error.
-    restart_third_unit()
+    restart_unit_on_node_3()
     since = lab.cursor()
     lab.network.partition([1, 2], [3])
     configuration.wait_members(first, [1, 2])

@@ -41,7 +41,7 @@ def test_quorum_force_is_refused_in_a_two_node_cluster(lab):
 
 
 @pytest.mark.slow
-def test_even_split_loses_quorum_if_the_tie_breaker_is_disabled(lab):
+def test_quorum_is_lost_in_an_even_split_if_the_tie_breaker_is_disabled(lab):
     cluster = Cluster(lab, options='tie_breaker=0').start()
     since = lab.cursor()
     lab.network.partition([1, 4], [2, 3])
@@ -122,7 +122,7 @@ def test_forced_quorum_lets_the_half_without_the_tie_breaker_continue(lab):
 @pytest.mark.lab(**gfs2.NEEDS, persistent=True)
 def test_confirmations_let_a_rebooted_node_rejoin_after_a_forced_quorum(lab):
     """Node 3 writes disk heartbeats, which must not count as evidence against nodes 1 and 2."""
-    def boot_node_4_and_confirm():
+    def boot_node_4_and_confirm_fences():
         boot_and_start_unit(cluster, 4)
         configuration.wait_output(lab.hosts[4], 'status', 'not joining: quorum was forced')
         for nodeid in 1, 2:
@@ -143,11 +143,11 @@ def test_confirmations_let_a_rebooted_node_rejoin_after_a_forced_quorum(lab):
     lab.hosts[4].kill()
     # Node 3 has lost quorum. Before it admits node 4, it must fence that node's old incarnation.
     since = lab.cursor()
-    boot_node_4_and_confirm()
+    boot_node_4_and_confirm_fences()
     lab.hosts[4].expect_exit()
     lab.wait_for('^off 4 replied ok', source='power', since=since)
     lab.hosts[4].wait_exit()
-    boot_node_4_and_confirm()
+    boot_node_4_and_confirm_fences()
     configuration.wait_members(lab.hosts[4], [3, 4])
     filesystem.write_on_all([3])
 

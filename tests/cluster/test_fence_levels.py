@@ -30,7 +30,7 @@ exec /usr/sbin/fence_lab
 '''
 
 
-def test_second_level_may_take_longer_than_fence_timeout(lab):
+def test_second_fencing_level_may_take_longer_than_fence_timeout(lab):
     def find_long_fence_attempts():
         return [fence for node in survivors for fence in node.query('fence list')
                 if fence['time_left_ms'] and fence['since_ms'] > 2000]

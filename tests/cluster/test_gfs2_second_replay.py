@@ -10,7 +10,7 @@ from stack.cluster import Cluster
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, hosts=4, portable=False)
 
 
-def delay_clean_header(lab):
+def delay_marking_journal_clean(lab):
     """Kill node 3, and delay the write with which the replaying node marks its journal clean.
 
     Return the filesystem, the replaying node, and the other node that has mounted the filesystem.
@@ -39,7 +39,7 @@ def start_writer_in_replayed_directory(filesystem, nodeid):
     return filesystem.start_writer(nodeid, 'later', 'of3/later', count=20)
 
 
-def lose_delayed_write_and_kill(cluster, nodeid):
+def drop_delayed_write_and_kill_node(cluster, nodeid):
     lab = cluster.lab
     since = lab.cursor()
     lab.disk.block(nodeid)
@@ -55,19 +55,19 @@ def verify_after_replay_of_all_journals(filesystem, nodeid):
 
 
 def test_journal_is_marked_clean_if_the_replaying_node_fails(lab):
-    filesystem, replayer, other = delay_clean_header(lab)
+    filesystem, replayer, other = delay_marking_journal_clean(lab)
     writer = start_writer_in_replayed_directory(filesystem, other)
     # The patched GFS2 blocks the writer until the delayed log header has been written.
     if 'gfs2' not in lab.hosts[replayer].patched:
         writer.result()
-    lose_delayed_write_and_kill(filesystem.cluster, replayer)
+    drop_delayed_write_and_kill_node(filesystem.cluster, replayer)
     writer.result()
     verify_after_replay_of_all_journals(filesystem, other)
 
 
 @pytest.mark.slow
-def test_no_node_takes_over_the_journal_while_the_header_is_in_flight(lab):
-    filesystem, replayer, other = delay_clean_header(lab)
+def test_no_node_takes_over_a_journal_while_its_log_header_is_in_flight(lab):
+    filesystem, replayer, other = delay_marking_journal_clean(lab)
     writer = start_writer_in_replayed_directory(filesystem, other)
     filesystem.rejoin(3, mount=False)
     mount = filesystem.start_mount(3)
@@ -84,7 +84,7 @@ def test_no_node_takes_over_the_journal_while_the_header_is_in_flight(lab):
 
 @pytest.mark.slow
 def test_node_that_cannot_open_the_disk_warns_and_does_not_block_the_next_mount(lab):
-    filesystem, replayer, other = delay_clean_header(lab)
+    filesystem, replayer, other = delay_marking_journal_clean(lab)
     since = lab.cursor()
     filesystem.hide_device(other)
     lab.disk.release(replayer)
@@ -100,12 +100,12 @@ def test_node_that_cannot_open_the_disk_warns_and_does_not_block_the_next_mount(
 @pytest.mark.slow
 @pytest.mark.lab(patched=('gfs2',), any_manager=True)
 def test_patched_gfs2_resumes_only_after_the_journal_is_marked_clean(lab):
-    filesystem, replayer, other = delay_clean_header(lab)
+    filesystem, replayer, other = delay_marking_journal_clean(lab)
     writer = start_writer_in_replayed_directory(filesystem, other)
     # The writer must not continue, so there is no event to wait for.
     lab.sleep(3)
     assert not filesystem.synced_writes('later')
 
-    lose_delayed_write_and_kill(filesystem.cluster, replayer)
+    drop_delayed_write_and_kill_node(filesystem.cluster, replayer)
     writer.result()
     verify_after_replay_of_all_journals(filesystem, other)

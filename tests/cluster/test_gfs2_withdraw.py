@@ -332,7 +332,7 @@ def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=5, any_manager=False, portable=False)
-def test_disk_error_in_a_mount_behind_a_spectator_leaves_no_journal_dirty(lab):
+def test_disk_error_in_the_mount_after_a_spectator_mount_leaves_no_journal_dirty(lab):
     """A spectator joins the lockspace first, but leaves the replay to the next mount."""
     filesystem = restart_with_dirty_journals(Cluster(lab))
     since = lab.cursor()
@@ -376,7 +376,7 @@ def test_first_mount_is_refused_if_the_daemon_lacks_resources_for_the_replay(lab
 
 @pytest.mark.slow
 @pytest.mark.lab(any_manager=False, portable=False)
-def test_mount_that_becomes_the_first_waits_until_the_replay_succeeds(lab):
+def test_node_that_becomes_the_first_mounter_waits_until_the_replay_succeeds(lab):
     """The only mounted node fails while node 3 is in the lockspace but has no journal yet."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)

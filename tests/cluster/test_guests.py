@@ -130,7 +130,7 @@ def guest_destroyed_while_starting_stays_stopped(lab, hosts):
     lab.note(hosts.run(1, 'virsh domstate --reason early'))
 
 
-def hosts_are_named(lab, hosts):
+def guest_commands_use_node_names(lab, hosts):
     """Verify that the guest commands accept and show node names.
 
     Only node 1 knows the names, so the hosts' outputs differ and wait_state() cannot be used.
@@ -271,7 +271,7 @@ def restart_uses_the_disks_of_the_running_guest(lab, hosts):
     hosts.remove('unseen')
 
 
-def virsh_commands_are_followed(lab, hosts):
+def guestd_tracks_virsh_commands(lab, hosts):
     hosts.add(1, 'db')
     hosts.run(1, 'virsh shutdown db')
     assert hosts.wait_state('db', 'stopped')['target_state'] == 'stopped'
@@ -434,12 +434,12 @@ def drain_asks_before_it_shuts_a_guest_down(lab, hosts):
 
 
 def test_failover_keeps_snapshot_overlay_and_commands_use_node_names(lab, tally):
-    run_cases(lab, tally, hosts_are_named, failover_keeps_a_snapshot_overlay)
+    run_cases(lab, tally, guest_commands_use_node_names, failover_keeps_a_snapshot_overlay)
 
 
 @pytest.mark.slow
 def test_guestd_tracks_changes_made_with_virsh(lab, tally):
-    run_cases(lab, tally, virsh_commands_are_followed, restart_uses_the_disks_of_the_running_guest)
+    run_cases(lab, tally, guestd_tracks_virsh_commands, restart_uses_the_disks_of_the_running_guest)
 
 
 @pytest.mark.release
@@ -527,7 +527,7 @@ def assert_mount_is_refused(lab, hosts):
     lab.wait_for('fs1: cannot mount: guests use direct I/O.*vcs-dlm-dkms', 3, 'kernel', since)
 
 
-def claim_lasts_as_long_as_the_guest_runs(lab, hosts):
+def direct_io_claim_lasts_while_the_guest_runs(lab, hosts):
     hosts.stop_guestd(1, 2, signal='KILL')
     gfs2.reload_dlmd(hosts.cluster[1])
     assert_mount_is_refused(lab, hosts)
@@ -541,7 +541,7 @@ def claim_lasts_as_long_as_the_guest_runs(lab, hosts):
     hosts.filesystems.mount(3)
 
 
-def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
+def direct_io_is_refused_if_a_node_has_the_stock_dlm(lab, hosts):
     unsafe = 'node 3 lacks the DLM fix: install vcs-dlm-dkms'
     host = hosts.guests(1)['fast']['host']
     hosts.must_fail(host, 'virsh start fast', unsafe)
@@ -593,7 +593,7 @@ def unsafe_hot_plug_pauses_the_guest(lab, hosts):
     assert_mount_is_refused(lab, hosts)
 
 
-def safe_hot_plug_takes_the_claim(lab, hosts):
+def safe_hot_plug_claims_direct_io(lab, hosts):
     """Attach a shareable disk, which uses direct I/O by default, while vcs-guestd is down."""
     hosts.run(1, 'virsh destroy plug')
     hosts.wait_output(3, 'vcsctl status', 'direct I/O   safe\n')
@@ -613,14 +613,15 @@ def safe_hot_plug_takes_the_claim(lab, hosts):
 @pytest.mark.slow
 @pytest.mark.lab(patched=('dlm',), patched_on=(1, 2))
 def test_hot_plugged_direct_io_disk_pauses_the_guest_only_if_unsafe(lab, tally):
-    run_cases(lab, tally, unsafe_hot_plug_pauses_the_guest, safe_hot_plug_takes_the_claim)
+    run_cases(lab, tally, unsafe_hot_plug_pauses_the_guest, safe_hot_plug_claims_direct_io)
 
 
 @pytest.mark.slow
 @pytest.mark.lab(patched=('dlm',))
 def test_direct_io_guest_runs_only_with_the_patched_dlm(lab, tally):
     run_cases(lab, tally, direct_io_guest_migrates_and_fails_over,
-              claim_lasts_as_long_as_the_guest_runs, direct_io_is_refused_beside_a_stock_dlm)
+              direct_io_claim_lasts_while_the_guest_runs,
+              direct_io_is_refused_if_a_node_has_the_stock_dlm)
 
 
 class MappedFilesystem(filesystems.Filesystems):

@@ -556,7 +556,7 @@ def test_write_during_a_thaw_causes_no_withdrawal(lab):
 
 @with_vcs_dlmd
 @pytest.mark.lab(patched=('gfs2',), hosts=2)
-def test_freeze_during_the_search_of_a_journal_causes_no_oops(lab):
+def test_freeze_during_a_journal_head_search_causes_no_oops(lab):
     cluster = Cluster(lab)
     node = cluster[1]
     node.host.use_kernel_patch('gfs2', 'slow-journal-search')

@@ -97,7 +97,7 @@ class Nodes(Namespaces):
         for nodeid in members:
             self.wait_status(nodeid, ', quorate')
 
-    def wait_same_files(self, *nodeids, names=('alpha.nodelist', 'alpha.conf', 'alpha.key')):
+    def wait_files_match(self, *nodeids, names=('alpha.nodelist', 'alpha.conf', 'alpha.key')):
         self.lab.poll(lambda: all(len({self.read_file(nodeid, name) for nodeid in nodeids}) == 1
                                   for name in names), what=f'the same {names} on {nodeids}')
 
@@ -118,7 +118,7 @@ def add_fourth_node(nodes):
     nodes.copy_files(1, 4)
     nodes.start(4)
     nodes.wait_quorate(1, 2, 3, 4)
-    nodes.wait_same_files(1, 2, 3, 4)
+    nodes.wait_files_match(1, 2, 3, 4)
     assert (b'# In rack 3.\n[node 3]\nplug = 3\n\n[node 4]\nplug = 4' in
             nodes.read_file(2, 'fence.conf'))
 
@@ -141,7 +141,7 @@ def check_offline_node_catches_up(nodes):
     nodes.run('for n in 1 2 4; do ip -n n$n route del blackhole 10.78.0.3; done')
     nodes.wait_quorate(1, 2, 3, 4, 5)
     nodes.command(4, 'key rotate')
-    nodes.wait_same_files(1, 2, 3, 4, 5)
+    nodes.wait_files_match(1, 2, 3, 4, 5)
     assert nodes.read_file(3, 'alpha.key') != old_key
     assert not nodes.lab.events.find('use a different key', source='kernel')
     assert b'name = five' in nodes.read_file(3, 'alpha.conf')
@@ -254,7 +254,7 @@ def restart_from_stored_nodelist(nodes):
     nodes.run('cp /tmp/3/alpha.nodelist /tmp/2')
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)
-    nodes.wait_same_files(1, 2, 3)
+    nodes.wait_files_match(1, 2, 3)
 
 
 def force_removal_of_lost_majority(nodes):

@@ -133,12 +133,12 @@ def test_shortened_nodelist_cannot_form_a_cluster_while_omitted_nodes_are_runnin
     first.host.run(f'rm {state}')
     first.host.put(configuration.FENCE_CONF, configuration.fence_conf(1, 2, 3), 0o600)
 
-    def is_refused_for_power_state():
+    def is_refused_because_node_2_is_on():
         output = first.vcsctl_must_fail('cluster up lab --no-wait', 'refused: ')
         return '[node 2] in /etc/vcs/fence.conf is powered on' in output
 
     # Retry: while GFS2 is still flushing its journal, the refusal gives a different reason.
-    lab.poll(is_refused_for_power_state, what='the journals to become idle')
+    lab.poll(is_refused_because_node_2_is_on, what='the journals to become idle')
 
     # If the other hosts are off, a single node is allowed to start although journals are dirty.
     lab.power.set_mode('failing')

@@ -151,7 +151,7 @@ def test_flapping_link_causes_one_dlm_failover_and_one_failback(lab):
 def test_join_reload_and_recovery_work_while_one_link_is_down(lab):
     filesystem = start_cluster_and_writers(lab)
     cluster = filesystem.cluster
-    with link_faults.whole_switch(lab, None, 0), link_faults.ifdown(lab, 1, 0):
+    with link_faults.switch_failure(lab, None, 0), link_faults.ifdown(lab, 1, 0):
         gfs2.reload_dlmd(cluster[1])
         filesystem.wait_writes('sharer1', 5)
 
@@ -237,7 +237,7 @@ def test_links_are_reported_added_and_removed_online(lab):
     lab.sleep(FAULT_SECONDS)
     assert lab.meets_time_limit(longest_stall(filesystem, start_time), STALL_LIMIT)
     # The DLM's IPv4 packets now use an IPv6 gateway.
-    assert lab.meets_time_limit(measure_stall(filesystem, link_faults.whole_switch, None, 0),
+    assert lab.meets_time_limit(measure_stall(filesystem, link_faults.switch_failure, None, 0),
                                 STALL_LIMIT)
     lab.poll(lambda: "the DLM's traffic has failed over to link 2" in cluster[1].vcsctl('check')[1],
              what='the failover to be reported')
@@ -343,7 +343,7 @@ def test_added_links_take_over_in_turn(lab):
     lab.poll(lambda: all(set(link_states(node).values()) == {'up'} for node in cluster),
              what='the links to be up')
     since = lab.cursor()
-    with link_faults.whole_switch(lab, None, 0):
+    with link_faults.switch_failure(lab, None, 0):
         wait_for_route('10.88.0.2')
         drop_subnet('10.88.0')
         wait_for_route('10.89.0.2')

@@ -41,7 +41,7 @@ def fence_node_with_delayed_write(lab, cluster, seconds):
 
 
 @one_disk
-def test_fence_waits_for_a_write_in_the_target(lab):
+def test_fence_waits_for_a_write_pending_in_the_scsi_target(lab):
     """A fence waits for any write of the victim that is pending in the target (reserve.rst, R2)."""
     cluster = ReserveCluster(lab).start()
     # Log in again, as after SAN maintenance, so that the target sees new sessions.

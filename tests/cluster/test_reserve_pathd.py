@@ -46,7 +46,7 @@ def wait_until_pathd_stopped(cluster, nodeid, since):
     cluster.lab.sleep(0.1)
 
 
-def join_and_stop_pathd_before(cluster, nodeid, step, skip=0):
+def join_with_pathd_breakpoint(cluster, nodeid, step, skip=0):
     """Join all nodes, with vcs-pathd on `nodeid` stopping before `step`. The other nodes write."""
     since = replace_pathd(cluster, nodeid, step, skip)
     cluster.up()
@@ -99,7 +99,7 @@ def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
     """An earlier vcs-pathd process has already registered the node's key (reserve.rst, R5)."""
     cluster = ReserveCluster(lab)
     cluster.connect()
-    join_and_stop_pathd_before(cluster, 3, 'end')
+    join_with_pathd_breakpoint(cluster, 3, 'end')
     wait_until_pathd_stopped(cluster, 3, replace_pathd(cluster, 3, step))
     start = isolate_and_fence(cluster, 3)
     off = cluster.wait_logged(1, powered_off_log_pattern(3), start)
@@ -274,7 +274,7 @@ def test_node_that_fails_during_unfencing_blocks_no_other_node(lab):
     """Node 3 has a key on one disk only. It is in no group, so needs no fence (reserve.rst, R1)."""
     cluster = ReserveCluster(lab, filesystems=2)
     cluster.connect()
-    join_and_stop_pathd_before(cluster, 3, 'register', skip=1)
+    join_with_pathd_breakpoint(cluster, 3, 'register', skip=1)
     lab.hosts[3].kill()
     lab.sleep(3)
     cluster.wait_lines([1, 2], timeout=5)

@@ -106,7 +106,7 @@ def test_watchdog_ends_the_stall_if_dlmd_hangs_while_a_link_is_down(lab):
     since, start_time = lab.cursor(), lab.now()
     victim.host.expect_exit()
     victim.host.run('kill -STOP $(pidof vcs-dlmd)')
-    with link_faults.whole_switch(lab, None, 0):
+    with link_faults.switch_failure(lab, None, 0):
         cluster.wait_fenced(3, since, timeout=HUNG_DLMD_SECONDS)
         for nodeid in 1, 2:
             filesystem.wait_writes(f'sharer{nodeid}')

@@ -115,7 +115,7 @@ def test_fence_cancelled_between_two_power_supplies_is_reported(lab):
 
 
 @pytest.mark.lab(providers=['cman'], persistent=True)
-def test_device_that_powers_off_the_testing_host_is_distrusted(lab):
+def test_device_that_powers_off_the_host_running_the_fence_test_is_distrusted(lab):
     def run_diagnostic_command():
         return debian.enter(first, f'{diagnose} || true')
 

@@ -51,7 +51,7 @@ static void inject_evicted(struct sm_world *w, const struct vcs_uuid *uuid, u64 
 }
 
 /* Deliver all queued packets. Returns true if they include an EVICTED for OTHER_INCARNATION. */
-static bool flush_and_check_evicted_sent(struct sm_world *w)
+static bool flush_and_find_evicted_msg(struct sm_world *w)
 {
 	struct cman_msg msg;
 	bool sent = false;
@@ -135,13 +135,13 @@ static void only_quorate_node_sends_evicted_test(struct kunit *test)
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	inject_hello(w, &other_uuid, &w->config, true);
-	KUNIT_EXPECT_FALSE(test, flush_and_check_evicted_sent(w));
+	KUNIT_EXPECT_FALSE(test, flush_and_find_evicted_msg(w));
 	inject_hello(w, &other_uuid, &w->config, false);
-	KUNIT_EXPECT_TRUE(test, flush_and_check_evicted_sent(w));
+	KUNIT_EXPECT_TRUE(test, flush_and_find_evicted_msg(w));
 
 	w = create_inquorate_world(test);
 	inject_hello(w, &other_uuid, &w->config, false);
-	KUNIT_EXPECT_FALSE(test, flush_and_check_evicted_sent(w));
+	KUNIT_EXPECT_FALSE(test, flush_and_find_evicted_msg(w));
 }
 
 /* A single replayed HELLO from an earlier cluster does not evict a node that lacks quorum. */
@@ -179,7 +179,7 @@ static void diverged_view_evicts_only_inquorate_node_test(struct kunit *test)
 	u64 incarnation = w->nodes[0].incarnation;
 
 	inject_hello(w, &own, &w->config, false);
-	KUNIT_EXPECT_TRUE(test, flush_and_check_evicted_sent(w));
+	KUNIT_EXPECT_TRUE(test, flush_and_find_evicted_msg(w));
 	inject_evicted(w, &own, incarnation);
 	expect_still_member(w);
 
@@ -188,7 +188,7 @@ static void diverged_view_evicts_only_inquorate_node_test(struct kunit *test)
 	incarnation = w->nodes[0].incarnation;
 	sm_run_ticks(w, 30);
 	inject_hello(w, &own, &w->config, false);
-	KUNIT_EXPECT_FALSE(test, flush_and_check_evicted_sent(w));
+	KUNIT_EXPECT_FALSE(test, flush_and_find_evicted_msg(w));
 	inject_evicted(w, &own, incarnation);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_ENDED);
 }

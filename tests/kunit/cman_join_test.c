@@ -182,7 +182,7 @@ static void clone_of_live_member_cannot_join_test(struct kunit *test)
  * the original's load ID and nothing mounted, and asks to join. The original must be fenced
  * nevertheless, because it may still be writing (safety.rst, S5).
  */
-static void snapshot_clone_does_not_replace_fence_test(struct kunit *test)
+static void original_still_needs_fence_if_snapshot_clone_joins_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *query;
@@ -228,7 +228,7 @@ static void reboot_with_shared_machine_id_needs_fence_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, query->action.query_admit.prev_fenced);
 }
 
-static void option_mismatch_refuses_join_test(struct kunit *test)
+static void join_is_refused_if_options_differ_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *refused;
@@ -460,10 +460,10 @@ static struct kunit_case cman_join_cases[] = {
 	KUNIT_CASE(agreed_message_invalidates_admission_test),
 	KUNIT_CASE(regained_quorum_invalidates_admission_test),
 	KUNIT_CASE(clone_of_live_member_cannot_join_test),
-	KUNIT_CASE(snapshot_clone_does_not_replace_fence_test),
+	KUNIT_CASE(original_still_needs_fence_if_snapshot_clone_joins_test),
 	KUNIT_CASE(quick_restart_needs_no_fence_test),
 	KUNIT_CASE(reboot_with_shared_machine_id_needs_fence_test),
-	KUNIT_CASE(option_mismatch_refuses_join_test),
+	KUNIT_CASE(join_is_refused_if_options_differ_test),
 	KUNIT_CASE(replayed_join_is_ignored_test),
 	KUNIT_CASE(outdated_join_is_dropped_test),
 	KUNIT_CASE(outdated_challenge_is_dropped_test),

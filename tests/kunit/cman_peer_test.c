@@ -234,7 +234,7 @@ static void only_listed_or_verified_source_is_known_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_remote_source_is_known_locked(engine, &packet));
 }
 
-static void duplicate_triggers_probe_if_link_down_test(struct kunit *test)
+static void duplicate_packet_triggers_probe_if_link_is_down_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	union cman_addr from = ipv4_addr(OTHER_IP);
@@ -275,7 +275,7 @@ static struct kunit_case cman_peer_cases[] = {
 	KUNIT_CASE(probes_use_all_links_test),
 	KUNIT_CASE(reply_over_link1_keeps_link0_address_test),
 	KUNIT_CASE(only_listed_or_verified_source_is_known_test),
-	KUNIT_CASE(duplicate_triggers_probe_if_link_down_test),
+	KUNIT_CASE(duplicate_packet_triggers_probe_if_link_is_down_test),
 	KUNIT_CASE(replayed_probe_reply_is_dropped_test),
 	{ }
 };

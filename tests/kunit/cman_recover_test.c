@@ -359,7 +359,7 @@ static void nonmember_fenced_too_early_is_fenced_again_test(struct kunit *test)
  * for a while. Another partition may have admitted any node in that time, so nodes 1 and 4 must be
  * fenced again.
  */
-static void fences_are_repeated_after_isolation_test(struct kunit *test)
+static void nodes_are_fenced_again_after_isolation_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	struct sm_node *node = &w->nodes[2];
@@ -563,7 +563,7 @@ static void joiner_of_other_coordinator_is_rechallenged_test(struct kunit *test)
  * Node 2 was fenced, returned, and fails again while node 3 is being fenced. Nodes 2 and 3 may have
  * formed another cluster in the meantime, so node 3 must be fenced again.
  */
-static void second_failure_of_joiner_repeats_fence_test(struct kunit *test)
+static void node_is_fenced_again_if_joiner_fails_again_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct sm_node *node = &w->nodes[0];
@@ -670,13 +670,13 @@ static struct kunit_case cman_recover_cases[] = {
 	KUNIT_CASE(fenced_node_rejoins_without_second_fence_test),
 	KUNIT_CASE(blocked_joiner_is_fenced_test),
 	KUNIT_CASE(nonmember_fenced_too_early_is_fenced_again_test),
-	KUNIT_CASE(fences_are_repeated_after_isolation_test),
+	KUNIT_CASE(nodes_are_fenced_again_after_isolation_test),
 	KUNIT_CASE(reply_to_other_coordinator_invalidates_fences_test),
 	KUNIT_CASE(abandoned_join_invalidates_fences_test),
 	KUNIT_CASE(late_challenge_response_keeps_fences_valid_test),
 	KUNIT_CASE(rebooted_majority_is_fenced_only_once_test),
 	KUNIT_CASE(joiner_of_other_coordinator_is_rechallenged_test),
-	KUNIT_CASE(second_failure_of_joiner_repeats_fence_test),
+	KUNIT_CASE(node_is_fenced_again_if_joiner_fails_again_test),
 	KUNIT_CASE(reconnecting_fenced_node_is_evicted_test),
 	KUNIT_CASE(next_view_lists_node_fenced_by_a_minority_test),
 	KUNIT_CASE(ended_acceptor_is_not_listed_as_fenced_test),

@@ -83,7 +83,7 @@ static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
  * If quorum was forced during a nodelist change, it is unknown which votes the outdated nodes use.
  * Even a single outdated node is therefore assumed to have a majority.
  */
-static void quorum_forced_during_change_assumes_old_majority_test(struct kunit *test)
+static void majority_is_assumed_if_quorum_was_forced_mid_change_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
@@ -293,7 +293,7 @@ static void only_remaining_node_is_not_exempt_from_waiting_test(struct kunit *te
 static struct kunit_case cman_rejoin_cases[] = {
 	KUNIT_CASE(rebooted_node_waits_for_missing_majority_test),
 	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
-	KUNIT_CASE(quorum_forced_during_change_assumes_old_majority_test),
+	KUNIT_CASE(majority_is_assumed_if_quorum_was_forced_mid_change_test),
 	KUNIT_CASE(rebooted_node_joins_once_all_are_confirmed_off_test),
 	KUNIT_CASE(booting_peer_cancels_the_confirmation_of_another_node_test),
 	KUNIT_CASE(rebooted_node_joins_once_all_are_removed_test),

@@ -163,7 +163,7 @@ static void start_storage_fence(struct world *world, u64 cookie)
  * A storage-fenced member is fenced again, because it may have registered its key again
  * (reserve.rst, R5).
  */
-static void storage_fence_is_repeated_test(struct kunit *test)
+static void storage_fenced_member_is_fenced_again_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -464,7 +464,7 @@ static u32 count_listed_fences(struct world_node *node, u32 nodeid, u64 incarnat
 }
 
 /* If a fenced node must be fenced again, the fence list shows the state of the new fence. */
-static void repeated_fence_is_listed_with_new_state_test(struct kunit *test)
+static void second_fence_of_node_is_listed_with_new_state_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -534,7 +534,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(live_member_is_fenced_again_test),
 	KUNIT_CASE(agent_failure_is_reported_to_provider_test),
 	KUNIT_CASE(storage_fence_suffices_only_for_two_nodes_test),
-	KUNIT_CASE(storage_fence_is_repeated_test),
+	KUNIT_CASE(storage_fenced_member_is_fenced_again_test),
 	KUNIT_CASE(confirmed_membership_fails_running_fence_test),
 	KUNIT_CASE(unresponsive_disk_prevents_fallback_method_test),
 	KUNIT_CASE(core_applies_fence_delay_test),
@@ -548,7 +548,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(manual_confirm_completes_fence_request_test),
 	KUNIT_CASE(confirmation_applies_to_one_request_and_view_test),
 	KUNIT_CASE(confirmation_is_discarded_if_node_is_alive_test),
-	KUNIT_CASE(repeated_fence_is_listed_with_new_state_test),
+	KUNIT_CASE(second_fence_of_node_is_listed_with_new_state_test),
 	KUNIT_CASE(retry_keeps_fence_age_test),
 	KUNIT_CASE(failed_fence_expires_test),
 	{}

@@ -216,7 +216,7 @@ static void renewed_lease_starts_at_request_time_test(struct kunit *test)
  * vcs_fence_confirm_membership() does not report a storage fault (reserve.rst, R5). The fault is
  * reported only when a lease renewal is requested for an unresponsive disk.
  */
-static void membership_check_reports_no_disk_fault_test(struct kunit *test)
+static void membership_check_does_not_report_disk_fault_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 	u64 request_ms;
@@ -328,7 +328,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(lease_wait_starts_when_storage_fence_completes_test),
 	KUNIT_CASE(absent_node_needs_fence_test),
 	KUNIT_CASE(renewed_lease_starts_at_request_time_test),
-	KUNIT_CASE(membership_check_reports_no_disk_fault_test),
+	KUNIT_CASE(membership_check_does_not_report_disk_fault_test),
 	KUNIT_CASE(inquorate_node_cannot_renew_lease_test),
 	KUNIT_CASE(fence_target_cannot_renew_lease_test),
 	KUNIT_CASE(storage_fence_without_lease_stays_pending_test),

@@ -587,7 +587,7 @@ static void fence_begin_msg_for_completed_fence_is_ignored_test(struct kunit *te
  * If a node is fenced because it was absent at formation, that fence does not cover a later
  * incarnation of the node (safety.rst, S4).
  */
-static void fence_of_absent_node_omits_later_incarnation_test(struct kunit *test)
+static void fence_of_absent_node_does_not_cover_later_incarnation_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 3);
@@ -751,7 +751,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(agent_can_extend_fence_timeout_test),
 	KUNIT_CASE(prequorum_fence_blocks_join_test),
 	KUNIT_CASE(fence_begin_msg_for_completed_fence_is_ignored_test),
-	KUNIT_CASE(fence_of_absent_node_omits_later_incarnation_test),
+	KUNIT_CASE(fence_of_absent_node_does_not_cover_later_incarnation_test),
 	KUNIT_CASE(new_member_gets_earlier_fence_results_test),
 	KUNIT_CASE(node_absent_at_formation_is_fenced_test),
 	KUNIT_CASE(node_confirmed_off_at_formation_is_not_fenced_test),

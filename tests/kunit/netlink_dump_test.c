@@ -146,7 +146,7 @@ static void publish_large_view(struct kunit *test, bool others)
 	kvfree(departed);
 }
 
-static void check_node_and_replace_view(struct nl *nl, void *data)
+static void check_node_while_replacing_view(struct nl *nl, void *data)
 {
 	u32 nodeid = get_u32_attr(VCS_A_NODEID);
 
@@ -171,7 +171,8 @@ static void node_dump_is_consistent_test(struct kunit *test)
 {
 	publish_large_view(test, true);
 	vcs_report_suspect(cluster, 200, true, "silent");
-	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_NODE, check_node_and_replace_view));
+	KUNIT_EXPECT_EQ(test, 0,
+			send_dump_request(VCS_CMD_GET_NODE, check_node_while_replacing_view));
 	KUNIT_EXPECT_EQ(test, seen.messages, NR_MANY_MEMBERS);
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 2));
 	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_NODE, NULL));
@@ -255,7 +256,7 @@ static void fence_dump_shows_pending_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 }
 
-static void check_log_and_append(struct nl *nl, void *data)
+static void check_log_entry_while_appending(struct nl *nl, void *data)
 {
 	if (!seen.messages++)
 		vcs_log(cluster, VCS_LOG_PROVIDER, 0, 0, "meanwhile");
@@ -277,7 +278,8 @@ static void log_dump_omits_entries_added_meanwhile_test(struct kunit *test)
 	for (i = 0; i < LOG_ENTRIES; i++)
 		vcs_log(cluster, VCS_LOG_PROVIDER, 7, 77, "entry %d", i);
 	end = cluster->log->next;
-	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_LOG, check_log_and_append));
+	KUNIT_EXPECT_EQ(test, 0,
+			send_dump_request(VCS_CMD_GET_LOG, check_log_entry_while_appending));
 	KUNIT_EXPECT_EQ(test, seen.last_seq, end - 1);
 	KUNIT_EXPECT_TRUE(test, seen.found);
 }

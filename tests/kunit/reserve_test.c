@@ -300,7 +300,7 @@ static void r3_disk_count_in_the_key_does_not_affect_a_fence(struct kunit *test)
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 }
 
-static void r3_fence_includes_new_disk_once_activating(struct kunit *test)
+static void r3_fence_includes_new_disk_once_it_is_activating(struct kunit *test)
 {
 	join_with_one_disk(test, "b");
 	path_a.broken = true;
@@ -567,7 +567,7 @@ static void r5_lost_key_is_registered_only_on_a_claimed_path(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.claimed && world.unfenced);
 }
 
-static void r5_path_on_shared_port_registers_only_at_join(struct kunit *test)
+static void r5_path_on_shared_port_is_registered_only_at_join(struct kunit *test)
 {
 	new_path.port = path_a.port;
 	join_cluster();
@@ -683,7 +683,7 @@ static void disk_recovery_is_reported_immediately(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_COMPLETE);
 }
 
-static void standby_path_renews_lease_but_reports_no_storage(struct kunit *test)
+static void standby_path_renews_lease_but_counts_as_lost_storage(struct kunit *test)
 {
 	join_with_watchdog(test);
 	path_a.standby = true;
@@ -800,7 +800,7 @@ static void slow_probe_reply_does_not_start_lease(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, world.unfenced && !world.rebooted_ms);
 }
 
-static void r4_key_lost_on_registering_disk_causes_no_reboot(struct kunit *test)
+static void r4_key_lost_on_disk_being_added_causes_no_reboot(struct kunit *test)
 {
 	join_with_one_disk(test, "b");
 	update_disks("b+a@registering");
@@ -873,7 +873,7 @@ static void r6_lease_needs_a_known_detection_time(struct kunit *test)
  * While a disk is being removed, a filesystem may still be mounted on it. The module therefore
  * registers a new path to that disk only if the module can open the path exclusively.
  */
-static void r5_disk_being_removed_registers_only_claimed_path(struct kunit *test)
+static void r5_only_claimed_path_is_registered_during_disk_removal(struct kunit *test)
 {
 	join_cluster();
 	update_disks("b+a@removing");
@@ -937,7 +937,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r3_fence_slot_is_not_reused_during_preempt),
 	KUNIT_CASE(r3_key_must_be_found_on_all_disks),
 	KUNIT_CASE(r3_disk_count_in_the_key_does_not_affect_a_fence),
-	KUNIT_CASE(r3_fence_includes_new_disk_once_activating),
+	KUNIT_CASE(r3_fence_includes_new_disk_once_it_is_activating),
 	KUNIT_CASE(r3_fence_includes_disk_until_it_is_removed),
 	KUNIT_CASE(disk_that_is_added_again_keeps_its_new_key),
 	KUNIT_CASE(r3_fence_fails_if_target_key_is_ambiguous),
@@ -957,14 +957,14 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r5_deleting_a_path_with_an_unverified_key_reboots),
 	KUNIT_CASE(deleting_a_verified_path_does_not_reboot),
 	KUNIT_CASE(r5_lost_key_is_registered_only_on_a_claimed_path),
-	KUNIT_CASE(r5_path_on_shared_port_registers_only_at_join),
+	KUNIT_CASE(r5_path_on_shared_port_is_registered_only_at_join),
 	KUNIT_CASE(path_that_kept_its_key_is_usable_after_errors),
 	KUNIT_CASE(missing_key_on_foreign_disk_causes_no_reboot),
 	KUNIT_CASE(r3_path_to_wrong_cluster_disk_is_not_used),
 	KUNIT_CASE(r2_fence_restores_a_released_reservation),
 	KUNIT_CASE(slow_probes_do_not_starve_a_fence),
 	KUNIT_CASE(disk_recovery_is_reported_immediately),
-	KUNIT_CASE(standby_path_renews_lease_but_reports_no_storage),
+	KUNIT_CASE(standby_path_renews_lease_but_counts_as_lost_storage),
 	KUNIT_CASE(r6_node_without_watchdog_is_only_storage_fenced),
 	KUNIT_CASE(r6_each_power_fence_waits_for_lease_expiry),
 	KUNIT_CASE(r6_lease_expires_without_disk_or_quorum),
@@ -972,13 +972,13 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(disk_replacement_before_unfence_does_not_reboot),
 	KUNIT_CASE(disk_removal_before_unfence_does_not_reboot),
 	KUNIT_CASE(slow_probe_reply_does_not_start_lease),
-	KUNIT_CASE(r4_key_lost_on_registering_disk_causes_no_reboot),
+	KUNIT_CASE(r4_key_lost_on_disk_being_added_causes_no_reboot),
 	KUNIT_CASE(r6_lease_runs_from_probe_send_time),
 	KUNIT_CASE(r6_lease_stays_active_after_unclean_leave),
 	KUNIT_CASE(r6_lease_is_independent_of_another_cluster),
 	KUNIT_CASE(r6_fenced_node_reboots),
 	KUNIT_CASE(r6_lease_needs_a_known_detection_time),
-	KUNIT_CASE(r5_disk_being_removed_registers_only_claimed_path),
+	KUNIT_CASE(r5_only_claimed_path_is_registered_during_disk_removal),
 	KUNIT_CASE(r5_register_retry_in_new_view_keeps_path_claimed),
 	KUNIT_CASE(r6_node_is_not_unfenced_before_its_lease_begins),
 	{}

@@ -575,15 +575,14 @@ int vcs_fence_get_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 in
 	struct vcs_prequorum *pq;
 
 	if (!vcs_fence_get_info_locked(cluster, index, info)) {
-		pq = vcs_prequorum_find_locked(fencing, info->nodeid, info->incarnation);
+		pq = vcs_prequorum_find_pending_locked(fencing, info->nodeid, info->incarnation);
 		if (pq && !info->request)
 			vcs_prequorum_get_info_locked(pq, info);
 		return 0;
 	}
 	index -= fencing->list.nr;
 	vcs_prequorum_for_each(pq, fencing) {
-		if (!vcs_prequorum_find_locked(fencing, pq->nodeid,
-					       pq->incarnation) ||
+		if (!vcs_prequorum_find_pending_locked(fencing, pq->nodeid, pq->incarnation) ||
 		    vcs_fence_list_find(&fencing->list, pq->nodeid,
 					pq->incarnation) ||
 		    index--)

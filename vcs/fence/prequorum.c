@@ -188,8 +188,7 @@ static bool prequorum_is_pending(const struct vcs_prequorum *pq)
 }
 
 struct vcs_prequorum *
-vcs_prequorum_find_locked(struct vcs_fencing *fencing, u32 nodeid,
-			  u64 incarnation)
+vcs_prequorum_find_pending_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation)
 {
 	struct vcs_prequorum *pq;
 

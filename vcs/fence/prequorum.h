@@ -41,8 +41,7 @@ void vcs_prequorum_invalidate_locked(struct vcs_fencing *fencing, u32 nodeid);
 
 /* Return the pending pre-quorum fence of @nodeid and @incarnation, or NULL. */
 struct vcs_prequorum *
-vcs_prequorum_find_locked(struct vcs_fencing *fencing, u32 nodeid,
-			  u64 incarnation);
+vcs_prequorum_find_pending_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation);
 void vcs_prequorum_get_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *info);
 
 #endif /* _VCS_FENCE_PREQUORUM_H */

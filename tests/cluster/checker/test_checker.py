@@ -392,7 +392,7 @@ class TestJournalRule:
         author.write_block(1, SLOT, 0, lay.Slot(ONE, 1, 12345, 1, 0))
         assert_violates(author, 'journal')
 
-    def test_write_in_the_name_of_another_node_is_detected(self, author):
+    def test_write_that_impersonates_another_node_is_detected(self, author):
         author.write_range_owner(ONE, 0, NOBODY, host=2)
         assert_violates(author, 'journal')
 

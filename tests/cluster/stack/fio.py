@@ -95,12 +95,13 @@ class Fio:
 
     def wait(self):
         """Wait until fio has started, or has finished the phase that release() last began."""
-        def at_gate():
+        def is_waiting_for_release():
             return self._job.output.count(b'waiting\n') > self._released
 
-        self.host.lab.wait_until(lambda: at_gate() or not self._job.running, PHASE_TIMEOUT,
+        self.host.lab.wait_until(lambda: is_waiting_for_release() or not self._job.running,
+                                 PHASE_TIMEOUT,
                                  f'fio on {self.host.name} to complete phase {self._released}')
-        if not at_gate() or set(self._job.text().splitlines()) != {'waiting'}:
+        if not is_waiting_for_release() or set(self._job.text().splitlines()) != {'waiting'}:
             raise CheckFailed(f'fio on {self.host.name} failed in phase {self._released}:\n' +
                               self._job.text().replace('waiting\n', '')[:4000])
 

@@ -52,7 +52,7 @@ def packet_loss(lab, nodeid, link):
     return lose_frames(lab, pairs_with_node(lab, nodeid), link, 0.25)
 
 
-def whole_switch(lab, _nodeid, link):
+def switch_failure(lab, _nodeid, link):
     return lose_frames(lab, list(itertools.permutations(lab.nodeids, 2)), link)
 
 
@@ -82,4 +82,4 @@ def ifdown(lab, nodeid, link):
     host.run(f'ip address add {host.addresses[link]}/24 dev br{link} && ip link set br{link} up')
 
 
-FAULTS = [silent, one_way, carrier_loss, ifdown, packet_loss, flapping, whole_switch]
+FAULTS = [silent, one_way, carrier_loss, ifdown, packet_loss, flapping, switch_failure]

@@ -238,7 +238,7 @@ static void wait_for_all_fs(fs_test_fn test, const char *what)
  * Retries the mount if it was refused. Returns true if @fs is mounted, unless the node is isolated
  * or its daemon was killed, because such a node is about to reboot.
  */
-static bool poll_mounted_and_retry(struct gfs2 *fs)
+static bool poll_mount_with_retry(struct gfs2 *fs)
 {
 	struct node *node = fs->node;
 
@@ -301,7 +301,7 @@ static void check_blocked_port_recovery(void)
 	if (nr_evicted > 1)
 		model_fail("a port was blocked, and %u nodes were evicted", nr_evicted);
 	ports_unblock_all();
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 }
 
 static bool no_copy_mount_in_progress(struct gfs2 *fs)
@@ -330,7 +330,7 @@ static void check_liveness(void)
 	replay_failure_rate = 0;
 	ports_unblock_all();
 	unmount_disk_copies();
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 	expect_io_progress(fs_made_progress);
 	check_blocked_port_recovery();
 	expect_io_progress(fs_made_progress);
@@ -417,7 +417,7 @@ static void check_rejected_mount(uint64_t seed, const char *group, int error)
 		model_fail("the mount should have failed with error %d", error);
 
 	libvcs_rejection.prefix = NULL;
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 	if (fs->node->host->incarnation != incarnation)
 		model_fail("the node rebooted after its mount was rejected");
 }
@@ -486,7 +486,7 @@ static void fail_control_master_during_replay(bool reload)
 		if (reload && node != first)
 			process_signal(node->daemon, SIGHUP);
 	cluster_power_off(master->host, "power failure");
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 	expect_io_progress(fs_made_progress);
 	for_each_node(node)
 		if (node != first && node != master &&
@@ -497,7 +497,7 @@ static void fail_control_master_during_replay(bool reload)
 static void journal_is_replayed_after_control_lock_master_fails(uint64_t seed)
 {
 	boot_cluster(seed);
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 	for (unsigned int i = 0; i < 12; i++)
 		fail_control_master_during_replay(i % 2);
 }
@@ -512,7 +512,7 @@ static void gfs2_stays_blocked_until_journal_can_be_replayed(uint64_t seed)
 	struct node *master, *first, *repaired, *node;
 
 	boot_cluster(seed);
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 	master = gfs2_control_lock_master(nth_fs(0));
 	first = &nodes[(master - nodes + 1) % NODES];
 	repaired = &nodes[(master - nodes + 2) % NODES];
@@ -530,7 +530,7 @@ static void gfs2_stays_blocked_until_journal_can_be_replayed(uint64_t seed)
 	if (!repaired->gfs2[0].blocked)
 		model_fail("GFS2 resumed although a journal could not be replayed");
 	repaired->gfs2[0].daemon_cannot_write = false;
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 	expect_io_progress(fs_made_progress);
 }
 
@@ -565,7 +565,7 @@ static void expect_delayed_mount(struct node *node, const char *fault)
 	if (strcmp(node->fault, fault))
 		model_fail("node %u waits for \"%s\", expected \"%s\"", node->nodeid, node->fault,
 			   fault);
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 	expect_io_progress(fs_made_progress);
 }
 
@@ -577,7 +577,7 @@ static bool daemon_is_in_slow_exec(const void *node)
 static void remount_waits_for_reloading_peer_daemon(uint64_t seed)
 {
 	boot_cluster(seed);
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 	expect_io_progress(fs_made_progress);
 	unmount_without_handshake(&nodes[0]);
 	task_sleep(5 * SECOND);
@@ -590,7 +590,7 @@ static void remount_waits_for_reloading_peer_daemon(uint64_t seed)
 static void remount_waits_until_peers_recover_from_unmount(uint64_t seed)
 {
 	boot_cluster(seed);
-	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	wait_for_all_fs(poll_mount_with_retry, "mounted");
 	expect_io_progress(fs_made_progress);
 	nodes[1].dlm.stop_ns = 8 * SECOND;
 	unmount_without_handshake(&nodes[0]);

@@ -100,7 +100,7 @@ void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind,
 
 /* Functions that the decision logic calls */
 
-static int count_and_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
+static int counting_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
 	struct sim_host *m = node_to_sim_host(node);
 	int err = m->daemon_ops->send_msg(node, seq, msg);
@@ -183,7 +183,7 @@ void __wrap_node_init(struct node *node, const struct node_ops *ops, uint64_t ta
 	m->is_new = true;
 	m->daemon_ops = ops;
 	m->ops = *ops;
-	m->ops.send_msg = count_and_send_msg;
+	m->ops.send_msg = counting_send_msg;
 	node_init(node, &m->ops, tag, now_ms);
 }
 

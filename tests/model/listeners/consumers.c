@@ -61,8 +61,8 @@ static void consumer_unregister(struct vcs_listener *listener)
 	s->unregistered = true;
 }
 
-static struct consumer *log_and_check_callback(struct vcs_listener *listener, const char *name,
-					       bool is_recovery)
+static struct consumer *enter_callback(struct vcs_listener *listener, const char *name,
+				       bool is_recovery)
 {
 	struct consumer *c = to_registration(listener)->consumer;
 
@@ -90,7 +90,7 @@ static void maybe_unregister_in_callback(struct vcs_listener *listener, bool may
 
 static void consumer_stop(struct vcs_listener *listener)
 {
-	struct consumer *c = log_and_check_callback(listener, "stop", true);
+	struct consumer *c = enter_callback(listener, "stop", true);
 
 	sleep_random_ms(5);
 	c->session.running = false;
@@ -136,7 +136,7 @@ static void consumer_fail_start(struct vcs_listener *listener, struct session *s
 
 static void consumer_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
-	struct consumer *c = log_and_check_callback(listener, "start", true);
+	struct consumer *c = enter_callback(listener, "start", true);
 	struct session *s = &c->session;
 
 	if (!s->knows_cluster)
@@ -167,7 +167,7 @@ static void consumer_start(struct vcs_listener *listener, const struct vcs_chang
 
 static void consumer_finish(struct vcs_listener *listener)
 {
-	struct session *s = &log_and_check_callback(listener, "finish", true)->session;
+	struct session *s = &enter_callback(listener, "finish", true)->session;
 
 	s->finished_seq = s->seq;
 	maybe_unregister_in_callback(listener, true);
@@ -175,7 +175,7 @@ static void consumer_finish(struct vcs_listener *listener)
 
 static void consumer_cluster_changed(struct vcs_listener *listener, bool quorate)
 {
-	log_and_check_callback(listener, "cluster_changed", false)->session.knows_cluster = true;
+	enter_callback(listener, "cluster_changed", false)->session.knows_cluster = true;
 	maybe_unregister_in_callback(listener, false);
 }
 
@@ -191,7 +191,7 @@ static bool ended_error_is_valid(const struct session *s, int error)
 
 static void consumer_ended(struct vcs_listener *listener, int error)
 {
-	struct consumer *c = log_and_check_callback(listener, "ended", false);
+	struct consumer *c = enter_callback(listener, "ended", false);
 
 	if (!ended_error_is_valid(&c->session, error))
 		model_fail("node %u: ended() was called with unexpected error %d", c->node->nodeid,

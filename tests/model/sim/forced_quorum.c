@@ -424,7 +424,7 @@ static void partition_randomly(u32 i)
 	partition((random() & all_hosts) | cman_bit(i));
 }
 
-static void move_to_other_side(u32 i)
+static void switch_partition(u32 i)
 {
 	partition((all_hosts & hosts[i].unreachable) | cman_bit(i));
 }
@@ -458,10 +458,10 @@ static void leave_cleanly(u32 i)
 	send_event(i, &(struct cman_event){ .type = CMAN_EV_LEAVE });
 }
 
-static void crash_and_move(u32 i)
+static void crash_and_switch_partition(u32 i)
 {
 	crash(i);
-	move_to_other_side(i);
+	switch_partition(i);
 }
 
 static void toggle_broken_disk(u32 i)
@@ -499,9 +499,9 @@ static void force_quorum_again(u32 i)
 static void inject_faults(void)
 {
 	static void (*const faults[])(u32 i) = {
-		partition_randomly, move_to_other_side, toggle_link, crash, crash_and_move,
-		toggle_broken_disk, toggle_stays_off, stall_briefly, change_votes, confirm_off,
-		force_quorum_again, leave_cleanly,
+		partition_randomly, switch_partition, toggle_link, crash,
+		crash_and_switch_partition, toggle_broken_disk, toggle_stays_off, stall_briefly,
+		change_votes, confirm_off, force_quorum_again, leave_cleanly,
 	};
 	u32 enabled = random() & (chance(500) ? random() : ~0), pause = 2 + random() % 12;
 	u64 end = now + FAULT_TICKS * HEARTBEAT_MS;
@@ -552,7 +552,7 @@ static cman_set lose_majority(void)
  * Let the missing hosts rejoin, and change the votes while only some hosts can store the change.
  * Then cut the power. Return the hosts that stay off, which are those with a working disk.
  */
-static cman_set lose_hosts_with_latest_nodelist(void)
+static cman_set fail_hosts_that_have_latest_nodelist(void)
 {
 	cman_set missing = 0;
 	u32 i;
@@ -607,7 +607,7 @@ static void run_seed(uint64_t seed)
 	if (!force_quorum_without(missing, &forcer))
 		return;
 	if (seed % 4 == 0) {
-		missing = lose_hosts_with_latest_nodelist();
+		missing = fail_hosts_that_have_latest_nodelist();
 		if (!force_quorum_without(missing, &forcer))
 			return;
 		model_cover("quorum forced again after a rejoin", 1);

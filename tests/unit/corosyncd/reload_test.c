@@ -424,7 +424,7 @@ static void node_without_nodelist_file_ignores_outdated_member(void **state)
  * Node 3 has a full disk and then fails. The cluster must not be stuck in the joint configuration,
  * whose quorum would require all three original nodes.
  */
-static void failure_of_node_with_full_disk_does_not_lose_quorum(void **state)
+static void quorum_survives_failure_of_node_with_full_disk(void **state)
 {
 	world_form_cluster(3, false);
 	sim_host(2)->disk_err = -ENOSPC;
@@ -642,7 +642,7 @@ int main(void)
 		cmocka_unit_test(node_without_nodelist_file_rejects_outdated_nodelist),
 		cmocka_unit_test(node_keeps_nodelist_after_answering_join_challenge),
 		cmocka_unit_test(node_without_nodelist_file_ignores_outdated_member),
-		cmocka_unit_test(failure_of_node_with_full_disk_does_not_lose_quorum),
+		cmocka_unit_test(quorum_survives_failure_of_node_with_full_disk),
 		cmocka_unit_test(sole_survivor_logs_why_nodelist_change_waits),
 		cmocka_unit_test(node_without_nodelist_file_logs_nodelist_mismatch),
 		cmocka_unit_test(cold_start_excludes_node_with_different_grace_period),

@@ -188,7 +188,7 @@ static void test_changed_disk_marker_allows_the_mount(void **state)
 	assert_true(disk.admitted);
 }
 
-static void test_unchanged_disk_marker_refuses_the_mount(void **state)
+static void test_mount_is_refused_if_disk_marker_is_unchanged(void **state)
 {
 	send_own_request();
 	receive_answer(2, MSG_WRITTEN);
@@ -234,7 +234,7 @@ static void test_marker_is_compared_if_any_member_could_write_it(void **state)
 	assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
 }
 
-static void test_unreadable_disk_marker_refuses_the_mount(void **state)
+static void test_mount_is_refused_if_disk_marker_is_unreadable(void **state)
 {
 	send_own_request();
 	set_marker_on_disk(recovery_seq, 1);
@@ -391,12 +391,12 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_changed_disk_marker_allows_the_mount, setup),
-		cmocka_unit_test_setup(test_unchanged_disk_marker_refuses_the_mount, setup),
+		cmocka_unit_test_setup(test_mount_is_refused_if_disk_marker_is_unchanged, setup),
 		cmocka_unit_test_setup(test_marker_written_for_later_request_allows_the_mount,
 				       setup),
 		cmocka_unit_test(test_marker_written_for_earlier_request_is_not_accepted),
 		cmocka_unit_test_setup(test_marker_is_compared_if_any_member_could_write_it, setup),
-		cmocka_unit_test_setup(test_unreadable_disk_marker_refuses_the_mount, setup),
+		cmocka_unit_test_setup(test_mount_is_refused_if_disk_marker_is_unreadable, setup),
 		cmocka_unit_test(test_mount_is_allowed_if_no_member_writes_a_marker),
 		cmocka_unit_test_setup(test_answer_from_before_a_recovery_is_ignored, setup),
 		cmocka_unit_test_setup(test_answer_to_an_earlier_request_is_ignored, setup),

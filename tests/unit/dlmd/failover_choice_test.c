@@ -55,7 +55,7 @@ static void test_failover_is_immediate_and_failback_is_delayed(void **state)
  * lost probe does not move the traffic. After 600 ms, TCP has timed out twice and waits for another
  * 800 ms, so fewer than one in 1,000 such faults may take that long to detect.
  */
-static void test_lossy_link_is_left_before_tcp_times_out_twice(void **state)
+static void test_lossy_link_fails_over_before_tcp_times_out_twice(void **state)
 {
 	unsigned int seed = 1, nr_late = 0;
 
@@ -178,7 +178,7 @@ static void test_tcp_is_not_tested_without_another_link(void **state)
 	assert_false(failover_count_down_to_tcp_test(&choice, LINK0));
 }
 
-static void test_report_of_the_peer_rejects_each_link_only_once(void **state)
+static void test_peer_fault_report_rules_out_each_link_only_once(void **state)
 {
 	struct failover_choice choice = { 0 };
 
@@ -195,7 +195,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_failover_is_immediate_and_failback_is_delayed),
-		cmocka_unit_test(test_lossy_link_is_left_before_tcp_times_out_twice),
+		cmocka_unit_test(test_lossy_link_fails_over_before_tcp_times_out_twice),
 		cmocka_unit_test(test_no_failback_to_a_flapping_link),
 		cmocka_unit_test(test_one_lost_probe_does_not_select_a_worse_link),
 		cmocka_unit_test(test_most_reliable_link_is_chosen),
@@ -207,7 +207,7 @@ int main(void)
 		cmocka_unit_test(test_one_failed_tcp_test_does_not_switch_links),
 		cmocka_unit_test(test_blocked_links_are_retried_only_while_the_dlm_is_stalled),
 		cmocka_unit_test(test_tcp_is_not_tested_without_another_link),
-		cmocka_unit_test(test_report_of_the_peer_rejects_each_link_only_once),
+		cmocka_unit_test(test_peer_fault_report_rules_out_each_link_only_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -531,7 +531,7 @@ static struct lockspace *recover_with_addr_in_use(void)
  * OCFS2 and md-cluster learn of a failure only when the node's DLM address is removed
  * (safety.rst, S8).
  */
-static void test_only_lvm_recovers_while_failed_address_is_in_use(void **state)
+static void test_only_lvm_recovers_while_failed_node_address_is_in_use(void **state)
 {
 	struct lockspace *ls = recover_with_addr_in_use();
 
@@ -553,7 +553,7 @@ static void test_only_lvm_recovers_while_failed_address_is_in_use(void **state)
  * (safety.rst, S8). Releasing that address does not help GFS2 to identify the journal, so vcs-dlmd
  * must replay the journal.
  */
-static void test_replay_stays_required_while_failed_address_is_in_use(void **state)
+static void test_replay_stays_required_while_failed_node_address_is_in_use(void **state)
 {
 	struct lockspace *ls = recover_with_addr_in_use();
 
@@ -986,8 +986,8 @@ int main(void)
 		cmocka_unit_test(test_sole_survivor_still_waits_for_a_required_replay),
 		cmocka_unit_test(test_replay_is_no_longer_required_after_it_has_succeeded),
 		cmocka_unit_test(test_journals_are_replayed_for_a_possible_first_mounter),
-		cmocka_unit_test(test_only_lvm_recovers_while_failed_address_is_in_use),
-		cmocka_unit_test(test_replay_stays_required_while_failed_address_is_in_use),
+		cmocka_unit_test(test_only_lvm_recovers_while_failed_node_address_is_in_use),
+		cmocka_unit_test(test_replay_stays_required_while_failed_node_address_is_in_use),
 		cmocka_unit_test(test_wait_for_peer_replay_continues_after_address_release),
 		cmocka_unit_test(test_new_member_does_not_report_gfs2_as_resumed),
 		cmocka_unit_test(test_member_replays_on_peer_request_after_dlm_start),

@@ -87,7 +87,7 @@ static int check_nodelist_with_error(int cmd, int err)
 	return nodelist_verify_and_save("alpha", "data");
 }
 
-static void failed_nodelist_query_refuses_the_mount(void **state)
+static void mount_is_refused_if_nodelist_query_fails(void **state)
 {
 	static const int cmds[] = { VCS_CMD_GET_NODELIST, VCS_CMD_GET_CLUSTER };
 
@@ -135,7 +135,7 @@ static void only_online_nodelist_change_may_readdress_or_remove_a_node(void **st
 	check_result = BOOTSTRAP_NODE_OMITTED;
 }
 
-static void damaged_bootstrap_record_refuses_the_mount(void **state)
+static void mount_is_refused_if_bootstrap_record_is_damaged(void **state)
 {
 	check_result = BOOTSTRAP_RECORD_DAMAGED;
 	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, 0), -EPERM);
@@ -146,12 +146,12 @@ static void damaged_bootstrap_record_refuses_the_mount(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(failed_nodelist_query_refuses_the_mount),
+		cmocka_unit_test(mount_is_refused_if_nodelist_query_fails),
 		cmocka_unit_test(enomem_is_returned_without_a_log_message),
 		cmocka_unit_test(mount_is_allowed_if_provider_has_no_nodelist),
 		cmocka_unit_test(mount_is_refused_if_nodelist_omits_a_former_member),
 		cmocka_unit_test(only_online_nodelist_change_may_readdress_or_remove_a_node),
-		cmocka_unit_test(damaged_bootstrap_record_refuses_the_mount),
+		cmocka_unit_test(mount_is_refused_if_bootstrap_record_is_damaged),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

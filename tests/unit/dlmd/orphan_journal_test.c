@@ -182,7 +182,7 @@ static void deliver_pending_message(struct orphans *from, struct orphans *other)
  * If the local replay fails, this node asks a peer to replay the journal (safety.rst, S8). The peer
  * does so even though the peer's own recovery needs no replay.
  */
-static void test_failed_replay_is_repeated_by_a_peer(void **state)
+static void test_peer_replays_journal_if_local_replay_fails(void **state)
 {
 	for (int peer_fails = 1; peer_fails >= 0; peer_fails--) {
 		struct orphans peer;
@@ -245,7 +245,7 @@ static void test_next_recovery_discards_replay_success(void **state)
  * arrived, because a peer may still be replaying (safety.rst, S8). The next recovery discards the
  * report, because a later failure may have left a journal dirty.
  */
-static void test_resumed_report_needs_all_replay_results(void **state)
+static void test_gfs2_resume_report_counts_only_after_all_replay_results(void **state)
 {
 	struct orphans peer = orphans;
 
@@ -387,7 +387,7 @@ static void test_journal_count_needs_the_disk_but_not_a_known_layout(void **stat
 	unknown_layout = false;
 }
 
-static void test_replay_is_still_required_after_failure(void **state)
+static void test_replay_is_still_required_after_failed_attempt(void **state)
 {
 	bool *fault = *state;
 
@@ -407,10 +407,11 @@ int main(void)
 		cmocka_unit_test_setup(test_replay_waits_for_journal_ids_of_all_members, setup),
 		cmocka_unit_test_setup(test_gfs2_can_replay_if_any_member_reports_ready, setup),
 		cmocka_unit_test_setup(test_lockspace_without_gfs2_reports_no_journal, setup),
-		cmocka_unit_test_setup(test_failed_replay_is_repeated_by_a_peer, setup),
+		cmocka_unit_test_setup(test_peer_replays_journal_if_local_replay_fails, setup),
 		cmocka_unit_test_setup(test_failed_replay_waits_for_all_results, setup),
 		cmocka_unit_test_setup(test_next_recovery_discards_replay_success, setup),
-		cmocka_unit_test_setup(test_resumed_report_needs_all_replay_results, setup),
+		cmocka_unit_test_setup(test_gfs2_resume_report_counts_only_after_all_replay_results,
+				       setup),
 		cmocka_unit_test_setup(test_failed_replay_is_retried, setup),
 		cmocka_unit_test_setup(test_read_only_disk_suffices_for_clean_journals, setup),
 		cmocka_unit_test_setup(test_retry_logs_only_a_different_error, setup),
@@ -418,9 +419,10 @@ int main(void)
 		cmocka_unit_test(test_only_report_from_current_recovery_unblocks_gfs2),
 		cmocka_unit_test(test_more_members_than_journals_is_reported_permanently),
 		cmocka_unit_test(test_journal_count_needs_the_disk_but_not_a_known_layout),
-		cmocka_unit_test_prestate(test_replay_is_still_required_after_failure,
+		cmocka_unit_test_prestate(test_replay_is_still_required_after_failed_attempt,
 					  &disk_missing),
-		cmocka_unit_test_prestate(test_replay_is_still_required_after_failure, &disk_fails),
+		cmocka_unit_test_prestate(test_replay_is_still_required_after_failed_attempt,
+					  &disk_fails),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -835,7 +835,7 @@ static void killed_waiter_releases_no_lock_if_its_owner_survives(void **state)
  * Then the thread is killed if @is_killed is set; otherwise its owner closes the file. Returns the
  * number of locks that the node still holds.
  */
-static size_t end_waiter_and_count_locks(bool is_killed)
+static size_t nr_locks_after_kill_or_close(bool is_killed)
 {
 	struct process *owner = nodes[0].processes, *reader = owner + 1;
 	struct dlm_plock_info info;
@@ -858,12 +858,12 @@ static size_t end_waiter_and_count_locks(bool is_killed)
 
 static void kill_is_distinguished_from_close_despite_shared_read_lock(void **state)
 {
-	assert_int_equal(end_waiter_and_count_locks(true), 2);
-	assert_int_equal(end_waiter_and_count_locks(false), 1);
+	assert_int_equal(nr_locks_after_kill_or_close(true), 2);
+	assert_int_equal(nr_locks_after_kill_or_close(false), 1);
 	misreads = 3;
-	assert_int_equal(end_waiter_and_count_locks(true), 2);
+	assert_int_equal(nr_locks_after_kill_or_close(true), 2);
 	repeats = 3;
-	assert_int_equal(end_waiter_and_count_locks(false), 1);
+	assert_int_equal(nr_locks_after_kill_or_close(false), 1);
 }
 
 /*

@@ -47,7 +47,7 @@ void marker_group_dispatch(struct marker_group *marker)
 }
 
 /* Runs the daemon's main loop once. Returns true if node 1 is then in the group, or joining it. */
-static bool update_and_check_in_group(void)
+static bool is_in_group_after_update(void)
 {
 	direct_io_group_update(&node, "alpha");
 	return direct_io_group_fd() >= 0;
@@ -55,7 +55,7 @@ static bool update_and_check_in_group(void)
 
 static void complete_group_join(void)
 {
-	assert_true(update_and_check_in_group());
+	assert_true(is_in_group_after_update());
 	assert_false(node.self.direct_io_granted);
 	claim->is_member = true;
 }
@@ -69,13 +69,13 @@ static void assert_direct_io_denied(const char *reason)
 
 static void direct_io_is_granted_only_after_group_join(void **state)
 {
-	assert_true(update_and_check_in_group());
+	assert_true(is_in_group_after_update());
 	complete_group_join();
-	assert_true(update_and_check_in_group());
+	assert_true(is_in_group_after_update());
 	assert_true(node.self.direct_io_granted);
 }
 
-static void earlier_mount_without_dlm_fix_denies_direct_io(void **state)
+static void direct_io_is_denied_after_mount_without_dlm_fix(void **state)
 {
 	complete_group_join();
 	direct_io_add_group_member(&groups, DLM_HEALTH_GROUP, 3);
@@ -85,15 +85,15 @@ static void earlier_mount_without_dlm_fix_denies_direct_io(void **state)
 	 * Node 1 must leave DIRECT_IO_GROUP, because its membership would block mounts on other
 	 * nodes.
 	 */
-	assert_false(update_and_check_in_group());
+	assert_false(is_in_group_after_update());
 }
 
 static void later_mount_attempt_does_not_revoke_direct_io(void **state)
 {
 	complete_group_join();
-	assert_true(update_and_check_in_group());
+	assert_true(is_in_group_after_update());
 	direct_io_add_group_member(&groups, DLM_HEALTH_GROUP, 3);
-	assert_true(update_and_check_in_group());
+	assert_true(is_in_group_after_update());
 	assert_true(node.self.direct_io_granted);
 	assert_string_equal(node.direct_io_error, "");
 }
@@ -110,7 +110,7 @@ static void direct_io_is_denied_if_dlm_fix_status_is_unknown(void **state)
 	assert_direct_io_denied("cannot determine");
 	query_error = 0;
 	direct_io_add_group_member(&groups, DLM_GROUP_PREFIX "other", 4);
-	assert_false(update_and_check_in_group());
+	assert_false(is_in_group_after_update());
 	assert_direct_io_denied("{node 4}");
 }
 
@@ -119,12 +119,12 @@ static void hot_plugged_direct_io_disk_makes_host_join_the_group(void **state)
 	const struct local_status status = { .info = { DOMAIN_RUNNING, .direct_io = true } };
 
 	*web = (struct guest){ .name = "web", .host = 1, .state = GUEST_RUNNING };
-	assert_false(update_and_check_in_group());
+	assert_false(is_in_group_after_update());
 	assert_int_equal(reconcile_guest(&node.list, web, &status, &node.self).msg, GMSG_UPDATE);
 	web->direct_io = guest_uses_direct_io(web, &status);
 	direct_io_add_group_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
 	complete_group_join();
-	assert_true(update_and_check_in_group());
+	assert_true(is_in_group_after_update());
 	assert_direct_io_denied("{node 3}");
 }
 
@@ -152,7 +152,7 @@ static void safe_hot_plug_gets_direct_io_without_pausing_guest(void **state)
 {
 	web->state = GUEST_RUNNING;
 	assert_int_equal(reconcile_web_guest((struct domain_info){ 0 }), JOB_NONE);
-	assert_false(update_and_check_in_group());
+	assert_false(is_in_group_after_update());
 	assert_int_equal(reconcile_web_guest(direct), JOB_NONE);
 	complete_group_join();
 	assert_int_equal(reconcile_web_guest(direct), JOB_NONE);
@@ -210,14 +210,14 @@ static void host_stays_in_group_during_failover_until_guest_stops(void **state)
 	};
 	complete_group_join();
 	guest_list_remove_host(&node.list, 2, MOVE_HOST_FAILED, 0);
-	assert_true(update_and_check_in_group());
+	assert_true(is_in_group_after_update());
 	/* The guest is assigned to node 1, but is not defined in libvirt there yet. */
 	web->host = 1;
 	web->state = GUEST_ASSIGNED;
 	assert_true(guest_uses_direct_io(web, &(struct local_status){ 0 }));
 	web->state = GUEST_STOPPED;
 	web->want_running = false;
-	assert_false(update_and_check_in_group());
+	assert_false(is_in_group_after_update());
 	assert_false(node.self.direct_io_granted);
 }
 
@@ -236,19 +236,19 @@ static void restarted_daemon_stays_in_group_until_guests_are_known(void **state)
 	*web = (struct guest){ 0 };
 	node.knows_all_guests = false;
 	assert_true(direct_io_group_rejoin("alpha"));
-	assert_false(update_and_check_in_group());
+	assert_false(is_in_group_after_update());
 	direct_io_add_group_member(&groups, DIRECT_IO_GROUP, 1);
 	assert_true(direct_io_group_rejoin("alpha"));
-	if (!update_and_check_in_group())
+	if (!is_in_group_after_update())
 		fail_msg("the claim was released while a guest may be using direct I/O");
 	node.knows_all_guests = true;
 	node.tag++;
-	assert_true(update_and_check_in_group());
+	assert_true(is_in_group_after_update());
 	node.delivered_tag++;
 	*web = (struct guest){ .name = "web", .unchecked = host_bit(&node.list, 1) };
-	assert_true(update_and_check_in_group());
+	assert_true(is_in_group_after_update());
 	web->unchecked = 0;
-	assert_false(update_and_check_in_group());
+	assert_false(is_in_group_after_update());
 }
 
 /*
@@ -280,7 +280,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(direct_io_is_granted_only_after_group_join),
-		TEST(earlier_mount_without_dlm_fix_denies_direct_io),
+		TEST(direct_io_is_denied_after_mount_without_dlm_fix),
 		TEST(later_mount_attempt_does_not_revoke_direct_io),
 		TEST(direct_io_is_denied_if_dlm_fix_status_is_unknown),
 		TEST(hot_plugged_direct_io_disk_makes_host_join_the_group),

@@ -146,7 +146,7 @@ static void cluster_up_has_distinct_exit_code_for_config_errors(void **state)
 	remove_conf();
 }
 
-static void damaged_bootstrap_record_refuses_the_join(void **state)
+static void join_is_refused_if_bootstrap_record_is_damaged(void **state)
 {
 	char args[64];
 
@@ -248,7 +248,7 @@ int main(void)
 		cmocka_unit_test_setup(leave_all_leaves_every_cluster, world_setup),
 		cmocka_unit_test_setup(cluster_up_has_distinct_exit_code_for_config_errors,
 				       world_setup),
-		cmocka_unit_test_setup(damaged_bootstrap_record_refuses_the_join, world_setup),
+		cmocka_unit_test_setup(join_is_refused_if_bootstrap_record_is_damaged, world_setup),
 		cmocka_unit_test_setup(join_timeout_lists_likely_causes, world_setup),
 		cmocka_unit_test_setup(refusal_of_an_earlier_join_is_ignored, world_setup),
 		cmocka_unit_test_setup(join_waits_for_quorum, world_setup),

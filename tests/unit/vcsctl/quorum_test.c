@@ -141,7 +141,7 @@ static void force_is_refused_with_reservation_fencing(void **state)
 	assert_false(was_applied);
 }
 
-static void node_that_is_being_removed_is_not_invited_to_rejoin(void **state)
+static void rejoin_advice_omits_node_that_is_being_removed(void **state)
 {
 	FILE *real_stdout = stdout, *real_stderr = stderr;
 	char output[1024] = "";
@@ -183,7 +183,7 @@ int main(void)
 		TEST(fence_confirmations_name_the_verified_incarnations),
 		TEST(force_is_refused_if_missing_voteless_node_is_not_named),
 		TEST(force_is_refused_with_reservation_fencing),
-		TEST(node_that_is_being_removed_is_not_invited_to_rejoin),
+		TEST(rejoin_advice_omits_node_that_is_being_removed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

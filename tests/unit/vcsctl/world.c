@@ -47,7 +47,7 @@ int __wrap_isatty(int fd)
 	return terminal;
 }
 
-static void count_dump_and_run_hook(void)
+static void run_hook_on_second_dump(void)
 {
 	if (++nr_dumps == 2 && on_second_dump)
 		on_second_dump();
@@ -121,7 +121,7 @@ static void push_node_replies(void)
 	struct nl_msg *msg;
 	uint32_t i;
 
-	count_dump_and_run_hook();
+	run_hook_on_second_dump();
 	for (i = 1; i < ARRAY_SIZE(world.member); i++) {
 		if (!world.member[i])
 			continue;
@@ -139,7 +139,7 @@ static void push_fence_replies(void)
 	struct nl_msg *msg;
 	uint32_t i;
 
-	count_dump_and_run_hook();
+	run_hook_on_second_dump();
 	for (i = 1; i < ARRAY_SIZE(world.pending); i++) {
 		if (!world.pending[i])
 			continue;

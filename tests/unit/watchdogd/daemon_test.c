@@ -271,7 +271,7 @@ static void refused_watchdog_is_not_mistaken_for_ipmi_watchdog(void **state)
 	assert_watchdog_is_refused("were killed");
 }
 
-static void watchdog_that_only_alarms_is_refused(void **state)
+static void alarm_only_watchdog_is_refused(void **state)
 {
 	drivers[FIRST].options |= WDIOF_ALARMONLY;
 	assert_watchdog_is_refused("only raises an alarm");
@@ -333,7 +333,7 @@ int main(void)
 		cmocka_unit_test_setup(watchdog_in_use_is_refused, setup),
 		cmocka_unit_test_setup(ipmi_watchdog_without_reset_action_is_refused, setup),
 		cmocka_unit_test_setup(refused_watchdog_is_not_mistaken_for_ipmi_watchdog, setup),
-		cmocka_unit_test_setup(watchdog_that_only_alarms_is_refused, setup),
+		cmocka_unit_test_setup(alarm_only_watchdog_is_refused, setup),
 		cmocka_unit_test_setup(restarted_daemon_reopens_the_same_watchdog, setup),
 		cmocka_unit_test_setup(failed_watchdog_ping_reboots_the_node, setup),
 		cmocka_unit_test_setup(node_with_lease_but_no_watchdog_is_rebooted, setup),
