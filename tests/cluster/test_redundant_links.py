@@ -281,6 +281,23 @@ def test_failover_route_to_a_dead_node_does_not_block_a_link_removal(lab):
 
 
 @pytest.mark.lab(dlm=False)
+def test_check_reports_swapped_cables(lab):
+    """Both links stay up, because Linux answers ARP requests for any address on any interface."""
+    cluster = configuration.start_cluster(lab)
+    assert 'wrong interface' not in cluster[1].vcsctl('check')[1]
+    link0, link1 = lab.hosts[3].addresses
+    lab.hosts[3].run('ip address flush dev eth0 && ip address flush dev eth1 && '
+                     f'ip address add {link0}/24 dev eth1 && ip address add {link1}/24 dev eth0')
+    lab.run_on_all('exec ip neighbour flush all')
+    lab.sleep(FAULT_SECONDS)
+    report = cluster[1].vcsctl('check')[1]
+    assert 'link 0 (10.77.0.3) replies on the wrong interface, eth1' in report
+    assert 'link 1 (10.88.0.3) replies on the wrong interface, eth0' in report
+    assert report.count('wrong interface') == 2
+    assert cluster[3].vcsctl('check')[1].count('wrong interface') == 4
+
+
+@pytest.mark.lab(dlm=False)
 def test_only_link_between_two_other_nodes_cannot_be_removed(lab):
     cluster = configuration.start_cluster(lab)
     lab.network.set_loss({(2, 3): 1, (3, 2): 1}, 0)

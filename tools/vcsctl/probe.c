@@ -198,11 +198,32 @@ static int32_t icmp_clock_offset_ms(const struct icmp_packet *packet)
 	       offset < -DAY_MS / 2 ? offset + DAY_MS : offset;
 }
 
+/* Read a packet into @session->data. For IPv4, also report the interface on which it arrived. */
+static ssize_t icmp_read_packet(struct icmp_session *session, int fd, unsigned int *ifindex)
+{
+	struct iovec data = { .iov_base = session->data, .iov_len = sizeof(session->data) };
+	union {
+		struct cmsghdr header;
+		char bytes[CMSG_SPACE(sizeof(struct in_pktinfo))];
+	} control = {};
+	struct msghdr msg = {
+		.msg_iov = &data, .msg_iovlen = 1,
+		.msg_control = &control, .msg_controllen = sizeof(control),
+	};
+	ssize_t len = recvmsg(fd, &msg, MSG_DONTWAIT);
+	struct in_pktinfo info;
+
+	memcpy(&info, CMSG_DATA(&control.header), sizeof(info));
+	*ifindex = info.ipi_ifindex;
+	return len;
+}
+
 static void icmp_receive(struct icmp_session *session, int fd)
 {
 	size_t skip = fd == session->fd4 ? sizeof(struct iphdr) : 0, i;
 	struct icmp_packet packet = { 0 };
-	ssize_t len = recv(fd, session->data, sizeof(session->data), MSG_DONTWAIT);
+	unsigned int ifindex;
+	ssize_t len = icmp_read_packet(session, fd, &ifindex);
 
 	if (len < (ssize_t)(skip + sizeof(packet.header)))
 		return;
@@ -212,10 +233,12 @@ static void icmp_receive(struct icmp_session *session, int fd)
 	i = ntohs(packet.header.un.echo.sequence);
 	if (packet.header.un.echo.id != htons(getpid()) || i >= session->conf->nr_nodes)
 		return;
-	if (packet.header.type == (skip ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY))
+	if (packet.header.type == (skip ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY)) {
 		session->nodes[i].replied = true;
-	else if (skip && packet.header.type == ICMP_TIMESTAMPREPLY)
+		session->nodes[i].ifindex = ifindex;
+	} else if (skip && packet.header.type == ICMP_TIMESTAMPREPLY) {
 		session->nodes[i].clock_offset_ms = icmp_clock_offset_ms(&packet);
+	}
 }
 
 static void icmp_collect_replies(struct icmp_session *session)
@@ -235,12 +258,13 @@ static void icmp_collect_replies(struct icmp_session *session)
 
 static int icmp_open_sockets(struct icmp_session *session)
 {
-	int no_fragment = IP_PMTUDISC_DO;
+	int no_fragment = IP_PMTUDISC_DO, on = 1;
 
 	session->fd4 = socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMP);
 	if (session->fd4 < 0)
 		return -errno;
 	setsockopt(session->fd4, IPPROTO_IP, IP_MTU_DISCOVER, &no_fragment, sizeof(no_fragment));
+	setsockopt(session->fd4, IPPROTO_IP, IP_PKTINFO, &on, sizeof(on));
 	/* On a kernel without IPv6, this socket() call fails, which is harmless. */
 	session->fd6 = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
 	no_fragment = IPV6_PMTUDISC_DO;
@@ -290,13 +314,14 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 	return err;
 }
 
-bool address_responds_to_ping(const struct link_addr *addr, int size)
+struct icmp_probe icmp_probe_address(const struct link_addr *addr, int size)
 {
 	struct conf_node node = { .family = addr->family, .addr = addr->addr };
 	const struct conf target = { .nodes = &node, .nr_nodes = 1 };
 	struct icmp_probe probe = { .size = size };
 
-	return !icmp_probe_nodes(&target, &probe) && probe.replied;
+	icmp_probe_nodes(&target, &probe);
+	return probe;
 }
 
 #define HEARTBEAT_LISTEN_MS	1000		/* covers several heartbeat intervals */

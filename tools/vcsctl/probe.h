@@ -16,6 +16,7 @@ struct icmp_probe {
 	/* The size of the ping, including headers. If it is 0, the node is not pinged. */
 	int size;
 	bool replied;
+	unsigned int ifindex;		/* interface on which an IPv4 reply arrived; 0 for IPv6 */
 	int32_t clock_offset_ms;	/* remote clock minus local clock, or ICMP_NO_TIME */
 };
 
@@ -29,8 +30,8 @@ int icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes);
  * replied, 0 if no node replied, or a negative errno.
  */
 int icmp_find_reachable(const struct conf_node *nodes, size_t nr);
-/* Returns true if @addr replies to an unfragmented ping of @size bytes, including headers. */
-bool address_responds_to_ping(const struct link_addr *addr, int size);
+/* Ping @addr with @size bytes, including headers, unfragmented. An error counts as no reply. */
+struct icmp_probe icmp_probe_address(const struct link_addr *addr, int size);
 
 /*
  * Listen for incoming heartbeats for one second. A heartbeat shows that a running cluster has this

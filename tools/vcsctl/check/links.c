@@ -95,12 +95,18 @@ static void check_local_interfaces(struct check *check)
 	}
 }
 
-static bool link_replies_to_ping(const json_t *link, int size)
+/*
+ * Returns true if the ping reply from @addr arrived on another interface than that of @link. Linux
+ * answers ARP requests for any local address on any interface, so both links still work if a node's
+ * cables are swapped. Each round trip then depends on both switches.
+ */
+static bool reply_took_another_link(const struct check *check, unsigned int link,
+				    const struct link_addr *addr, unsigned int ifindex)
 {
-	struct link_addr addr;
+	struct link_interface interface;
 
-	return link_addr_parse(&addr, vcs_json_str(link, "address")) &&
-	       address_responds_to_ping(&addr, size);
+	return ifindex && link_interface_find(&interface, &check->self->links[link]) &&
+	       link_subnet_contains(&interface, addr) && ifindex != if_nametoindex(interface.name);
 }
 
 /*
@@ -109,16 +115,14 @@ static bool link_replies_to_ping(const json_t *link, int size)
  * The probe uses the addresses of @link, whereas the DLM's packets carry the addresses of link 0 on
  * every link. The probe therefore misses firewall rules that match only the addresses of link 0.
  */
-static bool link_blocks_dlm_port(const struct check *check, const json_t *link, int number)
+static bool link_blocks_dlm_port(const struct check *check, unsigned int link,
+				 const struct link_addr *addr)
 {
-	struct sockaddr_storage from = link_addr_to_sockaddr(&check->self->links[number]);
-	struct reach_node node;
-	struct link_addr addr;
+	struct sockaddr_storage from = link_addr_to_sockaddr(&check->self->links[link]);
+	struct reach_node node = { .addr = link_addr_to_sockaddr(addr) };
 
-	if (access("/sys/kernel/dlm", F_OK) ||
-	    !link_addr_parse(&addr, vcs_json_str(link, "address")))
+	if (access("/sys/kernel/dlm", F_OK))
 		return false;
-	node.addr = link_addr_to_sockaddr(&addr);
 	return !tcp_probe_reachability(&from, &node, 1, DLM_PORT_PROBE_MS) &&
 	       node.reach == REACH_NONE && !node.refused;
 }
@@ -151,17 +155,48 @@ static void check_dlm_uses_link_0(struct check *check, uint32_t nodeid)
 			     link, REACH_PORT, check->conf->cluster);
 }
 
+/* Probe a link that delivers the heartbeats of a node, whose address on that link is @address. */
+static void check_link_carries_dlm(struct check *check, uint32_t nodeid, unsigned int link,
+				   const char *address)
+{
+	const char *name = node_label_for_report(check, nodeid);
+	char interface[IF_NAMESIZE];
+	int mtu = link0_mtu(check);
+	struct icmp_probe ping;
+	struct link_addr addr;
+
+	if (!link_addr_parse(&addr, address))
+		return;
+	ping = icmp_probe_address(&addr, ICMP_PING_BYTES);
+	if (!ping.replied)
+		check_report(check, CHECK_WARN, name,
+			     "link %u (%s) delivers heartbeats but no ping replies, so the DLM does not use it. Allow ping on that link, and run \"vcsctl link list\" on that node",
+			     link, address);
+	else if (reply_took_another_link(check, link, &addr, ping.ifindex))
+		check_report(check, CHECK_WARN, name,
+			     "link %u (%s) replies on the wrong interface, %s, so the failure of one switch could get a node fenced. Check both nodes for swapped cables, and give each link a network of its own",
+			     link, address, if_indextoname(ping.ifindex, interface) ?: "?");
+	else if (link && mtu && !icmp_probe_address(&addr, mtu).replied)
+		check_report(check, CHECK_WARN, name,
+			     "link %u (%s) does not carry packets of %d bytes, the MTU of link 0, so the DLM may be unable to use it; set the same MTU on all links",
+			     link, address, mtu);
+	else if (link && !conf_node_is_witness(check->conf, nodeid) &&
+		 link_blocks_dlm_port(check, link, &addr))
+		check_report(check, CHECK_WARN, name,
+			     "link %u (%s) drops packets to TCP port %d, so the DLM may be unable to use it; open that port in the firewalls of the link",
+			     link, address, REACH_PORT);
+}
+
 /*
  * Report the state of the links from @node to this node. If all link states are unknown, print
  * nothing: @node is down, and other checks report that.
  */
 static void check_links_from_node(struct check *check, const json_t *node)
 {
-	const char *name = node_label_for_report(check, vcs_json_int(node, "nodeid"));
 	const json_t *links = json_object_get(node, "links"), *link;
-	bool is_witness = conf_node_is_witness(check->conf, vcs_json_int(node, "nodeid"));
+	uint32_t nodeid = vcs_json_int(node, "nodeid");
+	const char *name = node_label_for_report(check, nodeid);
 	unsigned int nr_up = 0, nr_faulty = 0;
-	int mtu = link0_mtu(check);
 	size_t i;
 
 	json_array_foreach(links, i, link) {
@@ -178,20 +213,9 @@ static void check_links_from_node(struct check *check, const json_t *node)
 				     vcs_json_str(link, "link_state"),
 				     nr_up == 1 ? ", and only one link is left" : "",
 				     check->self->port ?: conf_port(check->conf));
-		else if (!link_is_in_state(link, "up"))
-			continue;
-		else if (!link_replies_to_ping(link, ICMP_PING_BYTES))
-			check_report(check, CHECK_WARN, name,
-				     "link %d (%s) delivers heartbeats but no ping replies, so the DLM does not use it. Allow ping on that link, and run \"vcsctl link list\" on that node",
-				     number, vcs_json_str(link, "address"));
-		else if (number && mtu && !link_replies_to_ping(link, mtu))
-			check_report(check, CHECK_WARN, name,
-				     "link %d (%s) does not carry packets of %d bytes, the MTU of link 0, so the DLM may be unable to use it; set the same MTU on all links",
-				     number, vcs_json_str(link, "address"), mtu);
-		else if (number && !is_witness && link_blocks_dlm_port(check, link, number))
-			check_report(check, CHECK_WARN, name,
-				     "link %d (%s) drops packets to TCP port %d, so the DLM may be unable to use it; open that port in the firewalls of the link",
-				     number, vcs_json_str(link, "address"), REACH_PORT);
+		else if (link_is_in_state(link, "up"))
+			check_link_carries_dlm(check, nodeid, number,
+					       vcs_json_str(link, "address"));
 	}
 	if (nr_up == 1 && !nr_faulty)
 		check_report(check, CHECK_WARN, name,
@@ -199,7 +223,7 @@ static void check_links_from_node(struct check *check, const json_t *node)
 	else if (nr_up && !nr_faulty)
 		check_report(check, CHECK_OK, name, "%u links are up", nr_up);
 	if (nr_up || nr_faulty)
-		check_dlm_uses_link_0(check, vcs_json_int(node, "nodeid"));
+		check_dlm_uses_link_0(check, nodeid);
 }
 
 /*

@@ -148,7 +148,7 @@ static unsigned int ping_node_on_all_links(const struct nodelist_entry *node)
 
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 		if (node->links.state[link] != VCS_LINK_UNKNOWN &&
-		    address_responds_to_ping(&node->links.addr[link], ICMP_PING_BYTES))
+		    icmp_probe_address(&node->links.addr[link], ICMP_PING_BYTES).replied)
 			replied |= 1U << link;
 	return replied;
 }
