@@ -318,11 +318,12 @@ int main(int argc, char **argv)
 			foreground = true;
 			break;
 		case 'l':
-			if (text_parse_u32(optarg, 0, VCS_LINKS_MAX - 1, &job_template.link))
-				break;
-			fprintf(stderr, "vcs-guestd: invalid link \"%s\": expected 0 to %d\n",
-				optarg, VCS_LINKS_MAX - 1);
-			return EXIT_USAGE;
+			/* Do not exit: the host reboots if the daemon fails to restart. */
+			if (!text_parse_u32(optarg, 0, VCS_LINKS_MAX - 1, &job_template.link))
+				fprintf(stderr,
+					"vcs-guestd: ignoring the invalid link \"%s\": expected 0 to %d\n",
+					optarg, VCS_LINKS_MAX - 1);
+			break;
 		case 's':
 			job_template.scheme = optarg;
 			break;
