@@ -207,6 +207,8 @@ static const char *option_text(enum cman_option option)
 		return "two_node=";
 	case CMAN_OPT_REBOOT_FENCES:
 		return "reboot_fences=";
+	case CMAN_OPT_TIE_BREAKER:
+		return "tie_breaker=";
 	default:
 		return "an option";
 	}

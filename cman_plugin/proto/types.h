@@ -101,6 +101,7 @@ enum cman_option {
 	CMAN_OPT_FORMATION_WAIT,
 	CMAN_OPT_TWO_NODE,
 	CMAN_OPT_REBOOT_FENCES,
+	CMAN_OPT_TIE_BREAKER,
 	/* The remaining values are refusal reasons, not options: */
 	CMAN_OPT_NODEID_IN_USE,		/* another running node has this node ID */
 	CMAN_OPT_INCARNATION_ENDED,	/* the node must rejoin as a new incarnation */

@@ -113,7 +113,8 @@ void cman_options_from_config(struct cman_options *options, const struct cman_co
 	options->stall_ms = config->stall_ms;
 	options->formation_wait_ms = config->formation_wait_ms;
 	options->flags = (config->two_node ? CMAN_OPTF_TWO_NODE : 0) |
-			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0);
+			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0) |
+			 (config->tie_breaker ? CMAN_OPTF_TIE_BREAKER : 0);
 }
 
 enum cman_option cman_options_find_mismatch(const struct cman_options *a,
@@ -135,6 +136,8 @@ enum cman_option cman_options_find_mismatch(const struct cman_options *a,
 		return CMAN_OPT_TWO_NODE;
 	if (flags & CMAN_OPTF_REBOOT_FENCES)
 		return CMAN_OPT_REBOOT_FENCES;
+	if (flags & CMAN_OPTF_TIE_BREAKER)
+		return CMAN_OPT_TIE_BREAKER;
 	return CMAN_OPT_NONE;
 }
 

@@ -58,12 +58,12 @@ def test_quorum_force_does_not_fence_the_half_with_the_tie_breaker(lab, setting)
     """Nodes 3 and 4 are partitioned but not fenced, because they are in no group.
 
     Node 3 must refuse to force quorum whatever its own tie_breaker setting is, because nodes 1 and
-    2 may have another setting.
+    2 may have been restarted with another setting.
     """
-    cluster = configuration.start_cluster(lab, local_settings={3: f'tie_breaker = {setting}'})
+    cluster = configuration.start_cluster(lab, f'tie_breaker = {setting}')
     since = lab.cursor()
     lab.network.partition([1, 2], [3, 4])
-    cluster.wait_members([1, 2])
+    cluster[3].wait_event('quorum', since, quorate=False)
     cluster[3].vcsctl_must_fail(FORCE, 'the missing nodes might have quorum')
     assert not lab.events.find('^off', source='power', since=since)
 

@@ -242,6 +242,20 @@ static void join_is_refused_if_options_differ_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_REFUSED));
 }
 
+/* In an even split, the members of one half would disagree on whether they have quorum. */
+static void join_is_refused_if_tie_breaker_differs_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
+	const struct sm_seen *refused;
+
+	sm_crash_node(w, 2, 20);
+	w->config.tie_breaker = !w->config.tie_breaker;
+	sm_start_node(w, 2, 102);
+	sm_run_ticks(w, 20);
+	refused = sm_require_action(test, &w->nodes[2], CMAN_ACT_JOIN_REFUSED, 0);
+	KUNIT_EXPECT_EQ(test, refused->action.refused.option, CMAN_OPT_TIE_BREAKER);
+}
+
 static void replayed_join_is_ignored_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -464,6 +478,7 @@ static struct kunit_case cman_join_cases[] = {
 	KUNIT_CASE(quick_restart_needs_no_fence_test),
 	KUNIT_CASE(reboot_with_shared_machine_id_needs_fence_test),
 	KUNIT_CASE(join_is_refused_if_options_differ_test),
+	KUNIT_CASE(join_is_refused_if_tie_breaker_differs_test),
 	KUNIT_CASE(replayed_join_is_ignored_test),
 	KUNIT_CASE(outdated_join_is_dropped_test),
 	KUNIT_CASE(outdated_challenge_is_dropped_test),

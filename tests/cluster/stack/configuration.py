@@ -85,17 +85,14 @@ def wait_output(host, command, text, timeout=60):
                   f'"{text}" from "vcsctl {command}" on {host.name}')
 
 
-def start_cluster(lab, local_settings=None):
-    """Start the cluster as an administrator does.
-
-    local_settings maps a node ID to a line that only this node has in [cluster].
-    """
+def start_cluster(lab, setting=None):
+    """Start the cluster as an administrator does. setting is a further line for [cluster]."""
     cluster = Cluster(lab)
     files = create(lab, setting='profile = real')
     for node in cluster:
         install(node.host, files)
-        if node.nodeid in (local_settings or {}):
-            node.host.run(add_setting_command(local_settings[node.nodeid]))
+        if setting:
+            node.host.run(add_setting_command(setting))
         if lab.needs.persistent:
             node.host.run('exec sync')
         node.prepare()
