@@ -175,6 +175,8 @@ def test_cluster_recovers_after_the_witness_and_a_storage_node_fail_together(lab
     since = lab.cursor()
     for nodeid in 2, WITNESS:
         lab.hosts[nodeid].kill()
+    configuration.wait_output(lab.hosts[1], 'status',
+                              'if the witness node3 has crashed, keep it powered off')
     boot_and_start_unit(cluster, 2, WITNESS)
     cluster.wait_fenced(2, since)
     boot_and_start_unit(cluster, 2)

@@ -199,7 +199,7 @@ static int check_no_node_needs_link(struct change *change, unsigned int link)
 				get_node_label(change, peer->nodeid), link);
 		if (peer->needed_links & 1U << link)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "refused: %s needs link %u for heartbeats or lock traffic, so removing the link could cause a node to be fenced; run \"vcsctl check\" on that node",
+					   "refused: %s needs link %u for heartbeats or lock traffic, so removing the link could cause a node to be fenced; run \"vcsctl check\" on that node. Lock traffic returns to link 0 one minute after the last fault",
 					   get_node_label(change, peer->nodeid), link);
 	}
 	return VCSCTL_OK;

@@ -351,6 +351,24 @@ void nodes_ping_missing(json_t *nodes)
 	free(probes);
 }
 
+uint32_t nodes_find_suspect_witness(const json_t *nodes, const char *cluster)
+{
+	struct conf conf = {};
+	uint32_t nodeid = 0;
+	const json_t *node;
+	size_t i;
+
+	if (conf_name_is_reserved(cluster))
+		return 0;
+	conf_locate(&conf, cluster);
+	json_array_foreach(nodes, i, node)
+		if (!strcmp(vcs_json_str(node, "node_state"), "suspect") &&
+		    conf_node_is_witness(&conf, vcs_json_int(node, "nodeid")))
+			nodeid = vcs_json_int(node, "nodeid");
+	conf_free(&conf);
+	return nodeid;
+}
+
 /* Returns the node's fence state as a message suffix, or "" if it did not need fencing. */
 static const char *fence_state_suffix(const json_t *fences, uint32_t nodeid,
 				      const char *incarnation)

@@ -180,6 +180,7 @@ static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool v
 		summary_collect_guests(&s, listeners);
 		if (cluster_may_wait_for_missing_node(&s))
 			nodes_ping_missing(s.nodes);
+		s.suspect_witness = nodes_find_suspect_witness(s.nodes, name);
 		summary_print(&s);
 	}
 	json_decref(s.guest_list);

@@ -70,6 +70,8 @@ json_t *nodes_find(const json_t *nodes, uint32_t nodeid);
  * not reply.
  */
 void nodes_ping_missing(json_t *nodes);
+/* Returns the ID of a suspect member that fence.conf declares a witness, or 0. */
+uint32_t nodes_find_suspect_witness(const json_t *nodes, const char *cluster);
 /* Returns the links of all @nodes as one array, each with the "nodeid" and "name" of its node. */
 json_t *links_collect(const json_t *nodes);
 

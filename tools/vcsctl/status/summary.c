@@ -745,6 +745,11 @@ static void advise_on_quorum(const struct summary *s, char *text)
 		text_append(text, "bring the missing nodes back");
 	else if (!advise_on_pingable_nodes(s, text))
 		text_append(text, QUORUM_REMEDY);
+	/* The crashed incarnation must be fenced, which a running witness cannot be. */
+	if (s->suspect_witness)
+		text_append(text,
+			    "; but if the witness %s has crashed, keep it powered off until the cluster is quorate",
+			    node_label(s->ctl, cluster_name(s), s->suspect_witness));
 }
 
 static bool advise_start_fence_daemon(const struct summary *s, char *text)
