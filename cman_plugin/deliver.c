@@ -51,17 +51,27 @@ static void engine_stop_on_fatal_error(struct cman_engine *engine, const char *r
 	complete_all(&engine->left);
 }
 
-/* Fill in the members' addresses. Clear the UDP port, which is of no use outside cman. */
+/*
+ * Fill in the members' addresses. Clear the UDP port, which is of no use outside cman.
+ *
+ * An incarnation keeps its first address in all views, even if its heartbeats move to another
+ * address, because the DLM and the routes for its failover keep using the first one.
+ */
 static void fill_member_addresses(struct cman_engine *engine, struct cman_view *view)
 {
-	union cman_addr addr;
+	struct cman_remote *remote;
 	struct vcs_member *m;
 
 	spin_lock_bh(&engine->lock);
 	for (m = view->members; m < view->members + view->nr_members; m++) {
-		addr = *cman_member_addr_locked(engine, m->nodeid, m->incarnation);
-		addr.in.sin_port = 0;
-		memcpy(&m->addr, &addr, sizeof(addr));
+		remote = &engine->remotes[cman_node_index(&engine->sm->config.nodes, m->nodeid)];
+		if (remote->view_incarnation != m->incarnation || !remote->view_addr.sa.sa_family) {
+			remote->view_incarnation = m->incarnation;
+			remote->view_addr =
+				*cman_member_addr_locked(engine, m->nodeid, m->incarnation);
+			remote->view_addr.in.sin_port = 0;
+		}
+		memcpy(&m->addr, &remote->view_addr, sizeof(remote->view_addr));
 	}
 	spin_unlock_bh(&engine->lock);
 }

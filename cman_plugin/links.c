@@ -4,8 +4,9 @@
  * every packet on every link, and the receiver's replay window drops all copies but the first.
  * Links are therefore invisible to the state machine, and no failover is needed.
  *
- * The address of link 0 is the node's address in the view, and may change while the node is a
- * member (peer.c). Links 1 to 3 always use their addresses in the nodelist.
+ * The address of link 0 at the time of a node's join is its address in the view. The address to
+ * which link 0 sends may change while the node is a member (peer.c). Links 1 to 3 always use their
+ * addresses in the nodelist.
  */
 #include "addr.h"
 #include "links.h"

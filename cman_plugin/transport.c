@@ -21,9 +21,11 @@
 #include <linux/net.h>
 #include <linux/percpu.h>
 #include <linux/pkt_sched.h>
+#include <linux/route.h>
 #include <linux/udp.h>
 #include <net/inet_dscp.h>
 #include <net/ip.h>
+#include <net/ip6_fib.h>
 #include <net/ipv6.h>
 #include <net/route.h>
 #include <net/udp.h>
@@ -273,6 +275,21 @@ struct sk_buff *cman_transport_alloc_skb(struct cman_transport *transport,
 	return skb;
 }
 
+/*
+ * Return true if link 0 may send through a gateway from an address that is not in the nodelist. A
+ * host that lacks its link 0 address would send through its default route, and the peers would take
+ * the source for the node's new address. With another link, the node can do without link 0 instead.
+ */
+static bool may_route_from_any_addr(const struct cman_transport *transport)
+{
+	u32 link;
+
+	for (link = 1; link < VCS_LINKS_MAX; link++)
+		if (transport->conf_addr[link].sa.sa_family)
+			return false;
+	return true;
+}
+
 /* Return the source address. INADDR_ANY leaves the choice to the route lookup. */
 static __be32 source_addr4(const struct cman_transport *transport, u32 link)
 {
@@ -295,15 +312,21 @@ static int xmit_ipv4(struct cman_transport *transport, struct cman_path *path,
 		.fl4_dport = path->addr.in.sin_port,
 	};
 	struct rtable *rt;
+	bool any_addr;
 
 	rt = dst_cache_get_ip4(&path->cache, &fl.saddr);
 	if (!rt) {
 		fl.saddr = source_addr4(transport, path->link);
 		if (path->link && fl.saddr != transport->conf_addr[path->link].in.sin_addr.s_addr)
 			return -EADDRNOTAVAIL;
+		any_addr = !fl.saddr;
 		rt = ip_route_output_flow(transport->net, &fl, sk);
 		if (IS_ERR(rt))
 			return PTR_ERR(rt);
+		if (any_addr && rt->rt_uses_gateway && !may_route_from_any_addr(transport)) {
+			ip_rt_put(rt);
+			return -EADDRNOTAVAIL;
+		}
 		dst_cache_set_ip4(&path->cache, &rt->dst, fl.saddr);
 	}
 	cman_udp_tunnel_xmit_skb(rt, sk, skb, fl.saddr, fl.daddr, CMAN_TOS,
@@ -334,6 +357,7 @@ static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
 		.fl6_dport = path->addr.in6.sin6_port,
 	};
 	struct dst_entry *dst;
+	bool any_addr;
 
 	dst = dst_cache_get_ip6(&path->cache, &fl.saddr);
 	if (!dst) {
@@ -341,9 +365,15 @@ static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
 		if (path->link &&
 		    !ipv6_addr_equal(&fl.saddr, &transport->conf_addr[path->link].in6.sin6_addr))
 			return -EADDRNOTAVAIL;
+		any_addr = ipv6_addr_any(&fl.saddr);
 		dst = ip6_dst_lookup_flow(transport->net, sk, &fl, NULL);
 		if (IS_ERR(dst))
 			return PTR_ERR(dst);
+		if (any_addr && container_of(dst, struct rt6_info, dst)->rt6i_flags & RTF_GATEWAY &&
+		    !may_route_from_any_addr(transport)) {
+			dst_release(dst);
+			return -EADDRNOTAVAIL;
+		}
 		dst_cache_set_ip6(&path->cache, dst, &fl.saddr);
 	}
 	cman_udp_tunnel6_xmit_skb(dst, sk, skb, NULL, &fl.saddr, &fl.daddr,

@@ -38,6 +38,19 @@ def test_link_that_comes_up_late_causes_no_fence(lab):
 
 
 @pytest.mark.slow
+def test_member_keeps_its_address_in_later_views(lab):
+    """The heartbeats follow a new address, but the DLM keeps using the first one."""
+    cluster = Cluster(lab).start()
+    since = lab.cursor()
+    lab.hosts[3].run('ip address del 10.77.0.3/24 dev eth0 && '
+                     'ip address add 10.77.0.33/24 dev eth0')
+    cluster.wait_commits()
+    lab.hosts[2].kill()
+    cluster.wait_recovered(2, since)
+    assert '10.77.0.3 ' in cluster[1].vcsctl('node list')[1]
+
+
+@pytest.mark.slow
 def test_node_rejoins_from_a_new_address(lab):
     """The other nodes still have the node's old address in their nodelists."""
     cluster = Cluster(lab).start()
