@@ -68,6 +68,26 @@ def test_quorum_force_does_not_fence_the_half_with_the_tie_breaker(lab, setting)
     assert not lab.events.find('^off', source='power', since=since)
 
 
+@pytest.mark.slow
+def test_no_member_powers_on_the_missing_nodes_after_quorum_is_forced(lab):
+    """Only node 4, which runs the command, has a record that nodes 1 and 2 were declared off."""
+    cluster = configuration.start_cluster(lab)
+    cluster.mkfs()
+    cluster.mount()
+    for nodeid in 3, 4:
+        lab.hosts[nodeid].run(f'echo "action = reboot" >>{configuration.FENCE_CONF}')
+    for nodeid in 1, 2:
+        lab.hosts[nodeid].kill()
+    configuration.wait_output(lab.hosts[4], 'status', 'vcsctl quorum force -h')
+    since = lab.cursor()
+    command = lab.hosts[4].spawn('exec vcsctl quorum force lab node1 node2 --yes', 'force')
+    # End the command before it can confirm the fences, so that node 3 fences the nodes.
+    cluster[3].wait_event('quorum', since, 100, quorate=True)
+    command.kill()
+    lab.wait_for('stays powered off: it was missing when quorum was forced', 3, 'fenced', since)
+    assert not lab.events.find('^on ', source='power', since=since)
+
+
 def boot_and_start_unit(cluster, *nodeids):
     cluster.lab.boot(*nodeids)
     for node in cluster.select(nodeids):

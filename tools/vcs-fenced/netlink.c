@@ -363,38 +363,41 @@ static const char *reason_cannot_fence(struct fenced *f, const char *cluster, ui
 	return NULL;
 }
 
-struct removal_search {
+struct nodelist_search {
 	uint32_t nodeid;
-	bool removed;
+	const char *reason;	/* why the node must stay powered off, or NULL */
 };
 
-static void note_if_node_removed(const struct vcs_message *node, void *arg)
+/* A removed or outdated node has an old nodelist, with which it could form a second cluster. */
+static void note_if_node_has_old_nodelist(const struct vcs_message *node, void *arg)
 {
-	struct removal_search *search = arg;
+	struct nodelist_search *search = arg;
 
-	if (vcs_message_u32(node, VCS_A_NODEID) == search->nodeid)
-		search->removed = vcs_message_u32(node, VCS_A_NODELIST_STATE) !=
-				  VCS_NODELIST_ACTIVE;
+	if (vcs_message_u32(node, VCS_A_NODEID) != search->nodeid)
+		return;
+	if (vcs_message_u32(node, VCS_A_NODELIST_STATE) != VCS_NODELIST_ACTIVE)
+		search->reason = "it was removed from the cluster";
+	else if (vcs_message_bool(node, VCS_A_OUTDATED))
+		search->reason = "it was missing when quorum was forced";
 }
 
-static void search_nodelist_for_removed_node(const struct vcs_message *message, void *arg)
+static void search_nodelist(const struct vcs_message *message, void *arg)
 {
-	vcs_message_for_each(message, VCS_A_NODE, note_if_node_removed, arg);
+	vcs_message_for_each(message, VCS_A_NODE, note_if_node_has_old_nodelist, arg);
 }
 
 /* Checks that the node may be powered on. Returns NULL if it may, or else the reason. */
 static const char *reason_to_keep_node_off(struct fenced *f, const struct vcs_fence_request *req)
 {
-	struct removal_search search = { .nodeid = req->nodeid };
+	struct nodelist_search search = { .nodeid = req->nodeid };
 
 	if (declared_off_is_recorded(req->cluster, req->nodeid))
 		return "an administrator has declared it powered off";
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, req->cluster);
-	if (is_transient_error(vcs_client_call(f->client, search_nodelist_for_removed_node,
-					       &search)))
+	if (is_transient_error(vcs_client_call(f->client, search_nodelist, &search)))
 		return REASON_NO_NODELIST;
-	return search.removed ? "it was removed from the cluster" : NULL;
+	return search.reason;
 }
 
 /*
