@@ -121,6 +121,7 @@ struct corosync_reader {
 	struct cluster_links *links;
 	struct cluster_links old;
 	bool is_retry;		/* the file has not changed since it was last read */
+	bool lacks_member;	/* the file no longer lists one of the members */
 };
 
 static bool has_multiple_rings(const struct corosync_node *section)
@@ -166,8 +167,17 @@ static void add_corosync_node(void *arg, const struct corosync_node *section)
 	}
 }
 
-static void read_corosync_conf_if_needed(struct cluster_links *links, FILE *file,
-					 struct timespec mtime)
+static void note_if_member_is_missing(const struct vcs_message *message, void *arg)
+{
+	struct corosync_reader *reader = arg;
+
+	if (!cluster_links_find(reader->links, vcs_message_u32(message, VCS_A_NODEID)) &&
+	    cluster_links_find(&reader->old, vcs_message_u32(message, VCS_A_NODEID)))
+		reader->lacks_member = true;
+}
+
+static void read_corosync_conf_if_needed(struct cluster_links *links, struct vcs_client *client,
+					 const char *cluster, FILE *file, struct timespec mtime)
 {
 	struct corosync_reader reader = {
 		.links = links,
@@ -180,10 +190,16 @@ static void read_corosync_conf_if_needed(struct cluster_links *links, FILE *file
 	links->nr = 0;
 	links->has_unresolved_name = false;
 	corosync_conf_walk_nodes(file, add_corosync_node, &reader);
-	/* Corosync cannot have loaded a file without this node, such as a half-written one. */
-	if (!cluster_links_find(links, links->local_nodeid))
-		*links = reader.old;
 	links->corosync_mtime = mtime;
+	/*
+	 * Corosync is not using a file that lacks a member, such as a half-written file. Read the
+	 * file again next time, because the member may be about to leave.
+	 */
+	vcs_client_begin(client, VCS_CMD_GET_NODE);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	vcs_client_dump(client, note_if_member_is_missing, &reader);
+	if (reader.lacks_member || !cluster_links_find(links, links->local_nodeid))
+		*links = reader.old;
 }
 
 static void parse_local_nodeid_if_userbridge(const struct vcs_message *message, void *nodeid)
@@ -209,7 +225,7 @@ static bool update_from_corosync(struct cluster_links *links, struct vcs_client 
 		return false;
 	links->local_nodeid = nodeid;
 	if (!fstat(fileno(file), &st))
-		read_corosync_conf_if_needed(links, file, st.st_mtim);
+		read_corosync_conf_if_needed(links, client, cluster, file, st.st_mtim);
 	fclose(file);
 	return true;
 }
