@@ -303,6 +303,22 @@ def test_only_link_between_two_other_nodes_cannot_be_removed(lab):
     lab.network.set_loss({(2, 3): 1, (3, 2): 1}, 0)
     lab.poll(lambda: link_states(cluster[2])[3, 0] == 'down', what='link 0 to be down')
     cluster[1].vcsctl_must_fail('link remove 1', 'node2 needs link 1')
+    lab.hosts[2].run('exec killall -STOP vcsctl')
+    cluster[1].vcsctl_must_fail('link remove 1', 'refused: cannot check whether node2 needs link 1')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=2, dlm=False)
+def test_unfinished_change_in_a_two_node_cluster_is_explained(lab):
+    """Node 2 cannot store the new nodelist, and the cluster then needs both nodes."""
+    cluster = configuration.start_cluster(lab)
+    lab.hosts[2].run('mount --bind /etc/vcs /etc/vcs && mount -o remount,ro,bind /etc/vcs')
+    cluster[1].vcsctl_must_fail('cluster set failure_timeout=2000', 'stops if either node fails')
+    lab.hosts[2].kill()
+    configuration.wait_output(lab.hosts[1], 'status', 'NOT quorate')
+    cluster[1].vcsctl_must_fail('quorum force lab node2 --yes', 'see --powered-off')
+    lab.hosts[1].run('exec vcsctl node remove lab node2 --powered-off --yes', 120)
+    configuration.wait_output(lab.hosts[1], 'status', 'member, quorate')
 
 
 @pytest.mark.slow
@@ -323,11 +339,33 @@ def test_dlm_fails_over_to_a_slow_link(lab, dropped):
 
 @pytest.mark.slow
 def test_node_without_its_link_0_address_can_mount(lab):
-    """Some network managers do not assign an address to an interface without carrier."""
+    """Some network managers do not assign an address to an interface without carrier.
+
+    Node 3 could still reach link 0 from its management address, through node 1 as a router.
+    """
+    lab.run_on_all('ip address add 10.99.0.$NODEID/24 dev eth1')
+    lab.hosts[1].run('echo 1 >/proc/sys/net/ipv4/ip_forward')
+    lab.hosts[3].run('ip address flush dev eth0 && ip link set eth0 down && '
+                     'ip route add default via 10.99.0.1')
     cluster = Cluster(lab)
     cluster.form()
-    lab.hosts[3].run('ip address flush dev eth0 && ip link set eth0 down')
+    for node in cluster:
+        assert '10.77.0.3 ' in node.vcsctl('node list')[1]
     mount_and_write(cluster).write_on_all()
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['userbridge'])
+def test_truncated_corosync_conf_does_not_end_a_failover(lab):
+    filesystem = start_cluster_and_writers(lab)
+    since = lab.cursor()
+    with link_faults.silent(lab, 2, 0):
+        lab.wait_for('traffic to node 2 has moved', 1, 'dlmd', since)
+        # Cut the file off after the section of node 1.
+        lab.hosts[1].run("exec sed -i '/^    }/q' /etc/corosync/corosync.conf")
+        lab.sleep(2 * FAULT_SECONDS)
+        assert '10.77.0.2 via 10.88.0.2' in lab.hosts[1].run(SHOW_FAILOVER_STATE)
+        filesystem.write_on_all()
 
 
 @pytest.mark.slow

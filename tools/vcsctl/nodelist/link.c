@@ -194,9 +194,10 @@ static int check_no_node_needs_link(struct change *change, unsigned int link)
 		if (peer->nodeid == exchange.local)
 			peer->needed_links = find_needed_links(client, change->conf.cluster);
 		else if (!peer->replied && node_is_in_view(change, peer->nodeid))
-			fprintf(stderr,
-				"warning: cannot check whether %s needs link %u, because it does not reply on link 0\n",
-				get_node_label(change, peer->nodeid), link);
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "refused: cannot check whether %s needs link %u, because it does not reply on link 0. Repair link 0, and make sure that vcs@%s is running on that node",
+					   get_node_label(change, peer->nodeid), link,
+					   change->conf.cluster);
 		if (peer->needed_links & 1U << link)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "refused: %s needs link %u for heartbeats or lock traffic, so removing the link could cause a node to be fenced; run \"vcsctl check\" on that node. Lock traffic returns to link 0 one minute after the last fault",

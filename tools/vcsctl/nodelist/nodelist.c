@@ -559,6 +559,14 @@ static int nodelist_change_try_apply(struct change *change, change_edit_fn edit,
 	return ret;
 }
 
+/* The kernel suspends two_node while a change is in progress. Returns a suffix for a message. */
+static const char *two_node_warning(const struct nodelist *nodelist)
+{
+	if (!nodelist->two_node || nodelist->config_version % 2 == 0)
+		return "";
+	return ". Until the change is complete, the cluster stops if either node fails";
+}
+
 int nodelist_change_apply(struct change *change, change_edit_fn edit, void *arg)
 {
 	bool reported = false;
@@ -569,8 +577,8 @@ int nodelist_change_apply(struct change *change, change_edit_fn edit, void *arg)
 	       CHANGE_RETRY) {
 		if (now_ms() - change->start_ms > CHANGE_TIMEOUT_S * 1000)
 			return vcsctl_fail(VCSCTL_TIMEOUT,
-					   "timed out: %s. Once the cause is resolved, run this command again",
-					   change->wait_reason);
+					   "timed out: %s. Once the cause is resolved, run this command again%s",
+					   change->wait_reason, two_node_warning(&change->nodelist));
 		if (!reported && now_ms() - change->start_ms > CHANGE_PROGRESS_MS) {
 			fprintf(stderr, "waiting up to %d s: %s\n", CHANGE_TIMEOUT_S,
 				change->wait_reason);
