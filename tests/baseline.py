@@ -10,7 +10,7 @@ import pytest
 import support
 
 # The commit of the latest release or, until the first release, of the latest incompatible change.
-COMMIT = '6fcb20bb155f9e006ba72445304a37b82618d34d'
+COMMIT = '45568c1e039eb7db7168a34ed069f1268937d31a'
 
 
 @functools.cache
