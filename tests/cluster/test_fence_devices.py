@@ -305,3 +305,30 @@ def test_host_in_a_distrust_group_can_leave_cleanly(lab):
     lab.poll(lambda: is_in_distrust_group(lab.hosts[1]), what='an announcement')
     lab.power.set_mode('unexpected')
     cluster.leave()
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=3, persistent=True, providers=['cman'], portable=False)
+def test_withdrawn_distrust_does_not_return_after_a_power_failure(lab):
+    """Node 2 boots just after its device has reported "off", so node 1 briefly distrusts it."""
+    find_records = 'exec find /var/lib/vcs -name "*.distrusted"'
+    cluster = configuration.start_cluster(lab)
+    lab.run_on_all('exec sync')
+    # A new vcs-fenced queries the devices at once.
+    cluster[1].fenced.kill()
+    cluster[1].fenced.wait()
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    cluster[1].start_fenced()
+    lab.wait_for('status 2 replied ok off', 1, 'power status', since)
+    # Stay off until vcs-fenced has begun to listen for packets from the node.
+    lab.sleep(1.2)
+    lab.boot(2)
+    cluster[2].prepare()
+    configuration.start_unit(lab.hosts[2])
+    lab.wait_for('status 2 replied ok on', 1, 'power status', since)
+    configuration.wait_members(lab.hosts[1], lab.nodeids)
+    assert not lab.hosts[1].run(find_records)
+    lab.hosts[1].kill()
+    lab.boot(1)
+    assert not lab.hosts[1].run(find_records)

@@ -39,7 +39,8 @@ void declared_off_remove_record(const char *cluster, uint32_t nodeid)
 	size_t i;
 
 	for (i = 0; i < NR_RECORD_DIRS; i++)
-		unlink(declared_off_path(record_dirs[i], cluster, nodeid));
+		if (!unlink(declared_off_path(record_dirs[i], cluster, nodeid)))
+			file_sync(record_dirs[i]);
 }
 
 bool declared_off_is_recorded(const char *cluster, uint32_t nodeid)

@@ -164,7 +164,9 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
 	distrust_remove_from_memory(cluster, nodeid, device);
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
 		format_distrust_path(path, record_dirs[i], cluster, nodeid, device);
-		unlink(path);
+		/* A record that returned after a power failure would spread to all nodes. */
+		if (!unlink(path) && !file_sync(record_dirs[i]))
+			log_text(LOG_ERR, "cannot sync %s: %m", record_dirs[i]);
 	}
 }
 
