@@ -42,7 +42,7 @@ static const struct {
 	{ -ERANGE, "FAILURE_TIMEOUT_MS: must be at least three heartbeat intervals" },
 	{ -ENOKEY, "CLUSTER: has no cluster key, because this node joined with auth=none" },
 	{ -EPROTONOSUPPORT,
-	  "a member cannot save this nodelist to disk; upgrade that node and start its VCS systemd unit"
+	  "a member cannot save this nodelist to disk; start the VCS systemd unit on that node"
 	},
 	{ -EHOSTDOWN,
 	  "cannot add a node until the nodes that were missing when quorum was forced have rejoined"
