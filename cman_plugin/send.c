@@ -8,6 +8,7 @@
  * it sends the packets, because that CPU checks the queue again after unlocking.
  */
 #include "engine.h"
+#include "links.h"
 #include "send.h"
 
 /* Maximum number of queued packets. Half of the queue is reserved for heartbeats. */
@@ -173,12 +174,14 @@ static void update_stale_paths(struct cman_engine *engine)
 		remote = &engine->remotes[i];
 		for (j = 0; j < VCS_LINKS_MAX; j++)
 			update_link_path(&remote->links[j], j);
+		remote->links[0].path.has_other_links = cman_remote_nr_links(remote) > 1;
 		for (j = 0; j < CMAN_SENDERS; j++) {
 			verified = &remote->verified[j];
 			if (verified->addr_changed)
 				cman_path_set_dest(&verified->path, &verified->addr,
 						   GFP_ATOMIC);
 			verified->addr_changed = false;
+			verified->path.has_other_links = remote->links[0].path.has_other_links;
 		}
 	}
 	engine->paths_stale = false;

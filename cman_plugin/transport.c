@@ -195,6 +195,8 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 		if (opts->peers[i].nodeid == opts->nodeid)
 			memcpy(transport->conf_addr, opts->peers[i].addr,
 			       sizeof(transport->conf_addr));
+	for (i = 1; i < VCS_LINKS_MAX; i++)
+		transport->joined_with_several_links |= !!transport->conf_addr[i].sa.sa_family;
 	transport->nr_paths = opts->nr_peers;
 	skb_queue_head_init(&transport->pool);
 	cman_transport_refill_pool(transport);
@@ -276,18 +278,17 @@ struct sk_buff *cman_transport_alloc_skb(struct cman_transport *transport,
 }
 
 /*
- * Return true if link 0 may send through a gateway from an address that is not in the nodelist. A
- * host that lacks its link 0 address would send through its default route, and the peers would take
- * the source for the node's new address. With another link, the node can do without link 0 instead.
+ * Return true if @path may use a gateway even if the source address is not in the nodelist.
+ *
+ * A host that lacks its link 0 address would send through its default route, and the peer would
+ * take the source for the node's new address. So do without link 0 if another link leads to the
+ * peer. Links that were added after the join do not count, because they might not work, and a node
+ * behind NAT would then lose all links.
  */
-static bool may_route_from_any_addr(const struct cman_transport *transport)
+static bool may_route_from_any_addr(const struct cman_transport *transport,
+				    const struct cman_path *path)
 {
-	u32 link;
-
-	for (link = 1; link < VCS_LINKS_MAX; link++)
-		if (transport->conf_addr[link].sa.sa_family)
-			return false;
-	return true;
+	return !transport->joined_with_several_links || !path->has_other_links;
 }
 
 /* Return the source address. INADDR_ANY leaves the choice to the route lookup. */
@@ -323,7 +324,7 @@ static int xmit_ipv4(struct cman_transport *transport, struct cman_path *path,
 		rt = ip_route_output_flow(transport->net, &fl, sk);
 		if (IS_ERR(rt))
 			return PTR_ERR(rt);
-		if (any_addr && rt->rt_uses_gateway && !may_route_from_any_addr(transport)) {
+		if (any_addr && rt->rt_uses_gateway && !may_route_from_any_addr(transport, path)) {
 			ip_rt_put(rt);
 			return -EADDRNOTAVAIL;
 		}
@@ -370,7 +371,7 @@ static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
 		if (IS_ERR(dst))
 			return PTR_ERR(dst);
 		if (any_addr && container_of(dst, struct rt6_info, dst)->rt6i_flags & RTF_GATEWAY &&
-		    !may_route_from_any_addr(transport)) {
+		    !may_route_from_any_addr(transport, path)) {
 			dst_release(dst);
 			return -EADDRNOTAVAIL;
 		}

@@ -19,6 +19,8 @@ struct cman_path {
 	struct dst_cache cache;
 	/* The link number, which selects the source address. */
 	u8 link;
+	/* True if this is a path of link 0, and the destination has further links. */
+	bool has_other_links;
 	/* True if a packet has arrived since the last send. Accessed without the lock. */
 	bool rx_seen;
 };
@@ -35,6 +37,7 @@ struct cman_transport {
 	union cman_addr bind;
 	/* The local node's nodelist address on each link. Protected by engine->send_lock. */
 	union cman_addr conf_addr[VCS_LINKS_MAX];
+	bool joined_with_several_links;	/* constant while the transport is open */
 	struct sk_buff_head pool;	/* emergency buffers, used when memory is low */
 	/*
 	 * The total number of links of all nodes, which determines the size of @pool. Read without
