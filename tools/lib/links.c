@@ -121,7 +121,7 @@ struct corosync_reader {
 	struct cluster_links *links;
 	struct cluster_links old;
 	bool is_retry;		/* the file has not changed since it was last read */
-	bool lacks_member;	/* the file no longer lists one of the members */
+	bool lacks_member;	/* the file does not list one of the members */
 };
 
 static bool has_multiple_rings(const struct corosync_node *section)
@@ -163,7 +163,7 @@ static void add_corosync_node(void *arg, const struct corosync_node *section)
 				 host, COROSYNC_CONF_PATH);
 		if (old)
 			node->addr[link] = old->addr[link];
-		reader->links->has_unresolved_name = true;
+		reader->links->must_reread = true;
 	}
 }
 
@@ -171,8 +171,7 @@ static void note_if_member_is_missing(const struct vcs_message *message, void *a
 {
 	struct corosync_reader *reader = arg;
 
-	if (!cluster_links_find(reader->links, vcs_message_u32(message, VCS_A_NODEID)) &&
-	    cluster_links_find(&reader->old, vcs_message_u32(message, VCS_A_NODEID)))
+	if (!cluster_links_find(reader->links, vcs_message_u32(message, VCS_A_NODEID)))
 		reader->lacks_member = true;
 }
 
@@ -185,21 +184,23 @@ static void read_corosync_conf_if_needed(struct cluster_links *links, struct vcs
 		.is_retry = !memcmp(&mtime, &links->corosync_mtime, sizeof(mtime)),
 	};
 
-	if (reader.is_retry && !links->has_unresolved_name)
+	if (reader.is_retry && !links->must_reread)
 		return;
 	links->nr = 0;
-	links->has_unresolved_name = false;
+	links->must_reread = false;
 	corosync_conf_walk_nodes(file, add_corosync_node, &reader);
-	links->corosync_mtime = mtime;
 	/*
 	 * Corosync is not using a file that lacks a member, such as a half-written file. Read the
 	 * file again next time, because the member may be about to leave.
 	 */
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
-	vcs_client_dump(client, note_if_member_is_missing, &reader);
-	if (reader.lacks_member || !cluster_links_find(links, links->local_nodeid))
+	if (vcs_client_dump(client, note_if_member_is_missing, &reader) || reader.lacks_member ||
+	    !cluster_links_find(links, links->local_nodeid)) {
 		*links = reader.old;
+		links->must_reread = true;
+	}
+	links->corosync_mtime = mtime;
 }
 
 static void parse_local_nodeid_if_userbridge(const struct vcs_message *message, void *nodeid)
@@ -227,7 +228,7 @@ static bool update_from_corosync(struct cluster_links *links, struct vcs_client 
 	if (!fstat(fileno(file), &st))
 		read_corosync_conf_if_needed(links, client, cluster, file, st.st_mtim);
 	fclose(file);
-	return true;
+	return links->nr;
 }
 
 static void parse_member_address(const struct vcs_message *message, void *arg)

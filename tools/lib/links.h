@@ -30,7 +30,7 @@ struct cluster_links {
 	struct node_links nodes[VCS_NODELIST_MAX_NODES];
 	/* The mtime that corosync.conf had when it was last read, or 0 if it is not in use. */
 	struct timespec corosync_mtime;
-	bool has_unresolved_name;	/* a host name in corosync.conf must be looked up again */
+	bool must_reread;	/* corosync.conf was rejected, or has an unresolved host name */
 };
 
 /* Parses a numeric IPv4 or IPv6 address. Returns false if @text is anything else. */
