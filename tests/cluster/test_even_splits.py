@@ -176,7 +176,7 @@ def test_confirmations_let_a_rebooted_node_rejoin_after_a_forced_quorum(lab):
 @pytest.mark.lab(**gfs2.NEEDS, hosts=3, persistent=True)
 def test_idle_node_with_forced_quorum_cannot_be_confirmed_off(lab):
     """The missing nodes return without a link to node 3, and fail to fence it."""
-    cluster = configuration.start_cluster(lab, dict.fromkeys(lab.nodeids, 'join_wait = 3'))
+    cluster = configuration.start_cluster(lab, 'join_wait = 3')
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
     lab.run_on_all('exec sync')

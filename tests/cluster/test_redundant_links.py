@@ -363,7 +363,10 @@ def test_truncated_corosync_conf_does_not_end_a_failover(lab):
         lab.wait_for('traffic to node 2 has moved', 1, 'dlmd', since)
         # Cut the file off after the section of node 1.
         lab.hosts[1].run("exec sed -i '/^    }/q' /etc/corosync/corosync.conf")
-        lab.sleep(2 * FAULT_SECONDS)
+        lab.sleep(FAULT_SECONDS)
+        assert '10.77.0.2 via 10.88.0.2' in lab.hosts[1].run(SHOW_FAILOVER_STATE)
+        gfs2.reload_dlmd(filesystem.cluster[1])
+        lab.sleep(FAULT_SECONDS)
         assert '10.77.0.2 via 10.88.0.2' in lab.hosts[1].run(SHOW_FAILOVER_STATE)
         filesystem.write_on_all()
 
@@ -421,23 +424,33 @@ def test_node_add_reports_a_missing_link(lab):
         lab.hosts[1].run('exec vcsctl node add lab node4=10.77.0.4', 120)
 
 
+def block_heartbeats_on_link_0(cluster):
+    """Let pings pass, because "vcsctl link remove" needs them to query the members."""
+    cluster.lab.run_on_all('exec ip rule add to 10.77.0.0/24 ipproto 17 blackhole')
+    cluster.lab.poll(lambda: link_0_is_down(cluster), what='link 0 to be down')
+
+
+def link_0_is_down(cluster):
+    return all(state == 'down' for node in cluster
+               for (_, link), state in link_states(node).items() if link == 0)
+
+
 @pytest.mark.slow
 def test_address_of_a_removed_link_does_not_replace_link_0(lab):
     """Late packets arrive on a removed link.
 
     Link 0 is kept down, because a packet on link 0 would correct a wrongly stored peer address and
-    so hide the bug.
+    so hide the bug. Packets to a wrongly stored address would make link 0 appear to work.
     """
     cluster = configuration.start_cluster(lab)
     lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth1')
     lab.hosts[3].run('exec tc qdisc add dev eth1 root netem delay 3ms 2ms')
-    with link_faults.silent(lab, 3, 0):
-        for _ in range(6):
-            for command in 'add node1=10.89.0.1 node2=10.89.0.2 node3=10.89.0.3', 'remove 2':
-                lab.hosts[1].run(f'exec vcsctl link {command}')
-                lab.sleep(0.3)
-            for node in cluster:
-                assert '10.89.' not in node.vcsctl('node list')[1]
+    block_heartbeats_on_link_0(cluster)
+    for _ in range(6):
+        for command in 'add node1=10.89.0.1 node2=10.89.0.2 node3=10.89.0.3', 'remove 2':
+            lab.hosts[1].run(f'exec vcsctl link {command}')
+            lab.sleep(0.6)
+        assert link_0_is_down(cluster)
 
 
 @pytest.mark.slow
@@ -447,12 +460,12 @@ def test_concurrent_link_removals_leave_a_working_link(lab):
     cluster = configuration.start_cluster(lab)
     lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth1')
     lab.hosts[1].run('exec vcsctl link add node1=10.89.0.1 node2=10.89.0.2 node3=10.89.0.3')
-    with link_faults.silent(lab, 3, 0):
-        lab.poll(lambda: all(link_states(cluster[n])[3, 0] == 'down' for n in (1, 2)),
-                 what='link 0 to be down')
-        removals = [lab.hosts[n].spawn(f'exec vcsctl link remove {n}', 'remove') for n in (1, 2)]
-        refused = [removal.text() for removal in removals if removal.wait()]
-        assert len(refused) == 1 and 'is the only working link to node3' in refused[0]
+    block_heartbeats_on_link_0(cluster)
+    # Slow down the nodelist change, so that both commands finish their checks before it is made.
+    lab.run_on_all('exec tc qdisc add dev eth1 root netem delay 40ms')
+    removals = [lab.hosts[n].spawn(f'exec vcsctl link remove {n}', 'remove') for n in (1, 2)]
+    refused = [removal.text() for removal in removals if removal.wait()]
+    assert len(refused) == 1 and 'is the only working link to node' in refused[0]
 
 
 @pytest.mark.slow

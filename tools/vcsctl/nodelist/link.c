@@ -175,6 +175,13 @@ static int check_another_link_works(struct change *change, unsigned int link)
 	return VCSCTL_OK;
 }
 
+static bool member_has_link(struct change *change, uint32_t nodeid, unsigned int link)
+{
+	const struct nodelist_entry *node = nodelist_find(&change->nodelist, nodeid);
+
+	return node && node->links.addr[link].family && node_is_in_view(change, nodeid);
+}
+
 /*
  * Fail if any node needs @link, for reasons that only that node can see: a fault between two other
  * nodes, or a firewall that blocks only the DLM on the other links.
@@ -193,7 +200,7 @@ static int check_no_node_needs_link(struct change *change, unsigned int link)
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++) {
 		if (peer->nodeid == exchange.local)
 			peer->needed_links = find_needed_links(client, change->conf.cluster);
-		else if (!peer->replied && node_is_in_view(change, peer->nodeid))
+		else if (!peer->replied && member_has_link(change, peer->nodeid, link))
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "refused: cannot check whether %s needs link %u, because it does not reply on link 0. Repair link 0, and make sure that vcs@%s is running on that node",
 					   get_node_label(change, peer->nodeid), link,
