@@ -61,8 +61,8 @@ RELEASE_VARIANTS = {
             'kernel-dlm', 'debug-kernel-dlm'),
 }
 
-# Real-time tests fail if they lack CPU time. Each xdist group runs on a single worker, so the number
-# of groups limits how many of these tests run at once. There is one worker for each CPU.
+# Real-time tests fail if they lack CPU time. Each xdist group runs on a single worker, so the
+# number of groups limits how many of these tests run at once. There is one worker for each CPU.
 CPUS_PER_REALTIME_TEST = 4
 WORKERS = int(os.environ.get('PYTEST_XDIST_WORKER_COUNT', 1))
 realtime_groups = itertools.cycle(
@@ -75,7 +75,7 @@ BLOCKED_GLOCKS = "grep -s -B3 ' H: .* f:[^ ]*W' /sys/kernel/debug/gfs2/*/glocks"
 class Configuration:
     """One combination of provider and variant for a test.
 
-    tier is set only if this configuration runs in another tier than the test itself.
+    tier overrides the test's own tier for this configuration. It is None if there is no override.
     """
 
     needs: Needs

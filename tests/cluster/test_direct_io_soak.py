@@ -72,7 +72,7 @@ class Round:
         return [[self.job('read', paths, generation, direct) for paths, generation in expected]
                 for direct in self.rng.sample((False, True), 2)]
 
-    def phases(self, nodeid):
+    def fio_steps_by_phase(self, nodeid):
         """Return a node's fio steps for each of PHASES. For a victim, "load" is the last phase."""
         # The node that first locks a file becomes the master of its lock.
         create = [[self.job('write', self.files[index::len(self.victims)], self.created)]
@@ -130,7 +130,7 @@ def fio_phases_until_node_fails(nodeid, rounds):
     never written. That step must fail, which proves that fio detects wrong data.
     """
     for this_round in rounds:
-        yield from this_round.phases(nodeid)
+        yield from this_round.fio_steps_by_phase(nodeid)
         if nodeid in this_round.victims:
             return
     yield [[this_round.job('read', this_round.common, this_round.final + 1)]]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Fencing with persistent reservations, and the lease that follows the fence.
+"""Fencing with persistent reservations, and the expiry of a fenced node's lease.
 
 Times are in seconds.
 """

@@ -39,7 +39,7 @@ static bool fake_disk_live(struct gendisk *gendisk);
 #define WAIT_MS		1000
 #define PING_MS		100
 #define INCARNATION	7
-#define ALPHA		0x3020000000000000ULL	/* key bits of the cluster name */
+#define ALPHA		0x3020000000000000ULL	/* hash of the cluster name in a key */
 
 /* Indexes into fake_disk.keys. A registration belongs to one path of this node or of the peer. */
 enum { FIRST_PATH, NEW_PATH, PEER, NR_SLOTS };

@@ -227,7 +227,7 @@ static void require_coverage(const struct sim *sim)
 	model_require_coverage("script: better informed non-member");
 }
 
-static bool check_options(void)
+static bool setup_simulation(void)
 {
 	u32 nodes = simulation.force_nodes;
 
@@ -253,7 +253,7 @@ int main(int argc, char **argv)
 		{ }
 	};
 	static const struct model model = {
-		.options = options, .setup = check_options, .run = run_seed, .now_ns = now_ns,
+		.options = options, .setup = setup_simulation, .run = run_seed, .now_ns = now_ns,
 	};
 
 	return model_main(&model, argc, argv);

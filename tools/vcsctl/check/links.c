@@ -96,9 +96,9 @@ static void check_local_interfaces(struct check *check)
 }
 
 /*
- * Returns true if the ping reply from @addr arrived on another interface than that of @link. Linux
- * answers ARP requests for any local address on any interface, so both links still work if a node's
- * cables are swapped. Each round trip then depends on both switches.
+ * Returns true if the ping reply from @addr did not arrive on the interface of @link. Linux answers
+ * ARP requests for any local address on any interface, so both links still work if a node's cables
+ * are swapped. Each round trip then depends on both switches.
  */
 static bool reply_took_another_link(const struct check *check, unsigned int link,
 				    const struct link_addr *addr, unsigned int ifindex)
