@@ -58,7 +58,8 @@ cman_set cman_joiners_awaiting_fence(const struct cman_sm *sm)
 
 /*
  * The core's permission to admit a joiner expires with the next Paxos decision (safety.rst, P6),
- * because that decision may be an agreed message that starts fencing the joiner.
+ * because that decision may be an agreed message that starts fencing the joiner. A permission that
+ * relies on a pre-quorum fence also expires when that fence is discarded.
  */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 {
@@ -66,7 +67,8 @@ bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 
 	return joiner->admitted && !joiner->admit_cookie &&
 	       joiner->query_quorate_seq == sm->quorate.seq &&
-	       joiner->query_slot == sm->paxos.slot;
+	       joiner->query_slot == sm->paxos.slot &&
+	       (!joiner->prev_fenced || cman_prev_incarnation_is_fenced(sm, index));
 }
 
 /*

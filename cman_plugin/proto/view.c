@@ -29,9 +29,7 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 	cman_for_each(i, cman_joiners_answered_last_challenge(sm) & sm->eligible) {
 		const struct cman_joiner *joiner = &sm->admit.joiners[i];
 
-		if (cman_joiner_is_admitted(sm, i) &&
-		    joiner->last_rx_ms > joiner->admit_ms &&
-		    (!joiner->prev_fenced || cman_prev_incarnation_is_fenced(sm, i)))
+		if (cman_joiner_is_admitted(sm, i) && joiner->last_rx_ms > joiner->admit_ms)
 			ready |= cman_bit(i);
 	}
 	return ready;
