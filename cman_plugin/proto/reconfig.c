@@ -545,6 +545,9 @@ bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm)
 
 	if (sm->now - sm->quorate.last_ms < 2 * cman_heartbeat_timeout_ms(sm))
 		return false;
+	/* A new view becomes quorate only when the heartbeats of its members arrive. */
+	if (cman_is_majority(sm, sm->members & ~silent))
+		return false;
 	cman_for_each(i, silent ?: cman_monitored_nodes(sm)) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
