@@ -63,8 +63,9 @@ bool failover_count_down_to_tcp_test(struct failover_choice *choice, unsigned in
 {
 	bool is_requested = choice->is_stalled;
 
-	if (choice->tcp_test_in && replied & ~(1U << choice->link)) {
-		if (--choice->tcp_test_in)
+	if (choice->tcp_test_in && replied) {
+		/* A TCP test delays the next pings, so a slow link then misses some rounds. */
+		if (!(replied & ~(1U << choice->link)) || --choice->tcp_test_in)
 			return false;
 		is_requested = true;
 	}
