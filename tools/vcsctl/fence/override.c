@@ -704,8 +704,8 @@ static int verify_no_writers_then_fence(struct override *override)
 	if (!ret && override->unverified && sees_gfs2)
 		ret = watch_journals_for_one_commit_interval(override);
 	if (!ret && override->unverified)
-		fputs("warning: not every node was verified to be off. A node that is only hung or paused will corrupt the shared data when it resumes; make sure that it cannot resume\n",
-		      stderr);
+		fprintf(stderr,
+			"warning: not every node was verified to be off. A node that is only hung or paused will corrupt the shared data when it resumes; make sure that it cannot resume\n");
 	json_decref(found);
 	return ret;
 }

@@ -578,7 +578,8 @@ int nodelist_change_apply(struct change *change, change_edit_fn edit, void *arg)
 		if (now_ms() - change->start_ms > CHANGE_TIMEOUT_S * 1000)
 			return vcsctl_fail(VCSCTL_TIMEOUT,
 					   "timed out: %s. Once the cause is resolved, run this command again%s",
-					   change->wait_reason, two_node_warning(&change->nodelist));
+					   change->wait_reason,
+					   two_node_warning(&change->nodelist));
 		if (!reported && now_ms() - change->start_ms > CHANGE_PROGRESS_MS) {
 			fprintf(stderr, "waiting up to %d s: %s\n", CHANGE_TIMEOUT_S,
 				change->wait_reason);
