@@ -510,6 +510,18 @@ static bool waits_for_other_forced_nodelist(struct sim *sim, const struct sim_in
 }
 
 /*
+ * Returns true if @inc was added to the cluster while the survivors were down, and the forced
+ * quorum can no longer be undone because the survivors have removed the missing nodes. Such a node
+ * never receives the forced nodelist, which does not list it, and prevents a cluster from forming.
+ */
+static bool is_unknown_to_survivors(const struct sim *sim, const struct sim_inc *inc)
+{
+	return sim->was_forced && !cman_nodes_with_outdated_nodelist(&sim->newest) &&
+	       inc->sm->config.nodes.version < sim->newest.version &&
+	       cman_node_index(&sim->newest, nodeid_of(sim, inc->node)) == CMAN_NO_INDEX;
+}
+
+/*
  * As the manual advises, stop the machines that have the forced nodelist @version or a later one,
  * and give them the nodelist of @inc.
  */
@@ -549,7 +561,8 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc, u64 version
  * Resolve the situations that need an administrator: a tie between joint nodelists during
  * bootstrap, a node that would have to fence itself, a reactivated node that still obeys its
  * removal notice, a removed node that was last seen as a member, a quorum that was forced from an
- * outdated nodelist, and two nodelists that were forced independently.
+ * outdated nodelist, two nodelists that were forced independently, and a node that the forced
+ * nodelist lacks.
  */
 static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 {
@@ -572,6 +585,10 @@ static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 		undo_forced_quorum(sim, inc, inc->refused);
 	} else if (waits_for_other_forced_nodelist(sim, inc)) {
 		undo_forced_quorum(sim, inc, inc->sm->config.nodes.version);
+	} else if (is_unknown_to_survivors(sim, inc)) {
+		model_cover("configuration of an unlisted node deleted", 1);
+		sim_crash(sim, node);
+		memset(&sim->machines[node].disk, 0, sizeof(sim->machines[node].disk));
 	}
 }
 
