@@ -115,7 +115,7 @@ class Tally:
     def __init__(self, item):
         self._properties = item.user_properties
 
-    def cases(self, results):
+    def add_cases(self, results):
         """Count the given cases as tests, instead of the pytest test that ran them.
 
         results maps a case name to 'passed', 'failed' or 'skipped'. Each name is counted once, even
@@ -123,7 +123,7 @@ class Tally:
         """
         self._properties.append(('cases', dict(results)))
 
-    def seeds(self, count):
+    def add_seeds(self, count):
         """Report how many random seeds were run. Seeds are totalled separately from tests."""
         self._properties.append(('seeds', count))
 

@@ -108,7 +108,7 @@ class Round:
             self.lab.hosts[victim].kill()
             self.filesystem.cluster.wait_fenced(victim, since)
 
-    def play(self, processes):
+    def execute(self, processes):
         """Run all phases, and remove the victims from `processes` ({node ID: Fio object})."""
         print(self.lab.events.add(0, 'lab', f'generation {self.created}: victims {self.victims}'))
         for phase in self.PHASES:
@@ -162,7 +162,7 @@ def run_rounds(lab, victims_by_round):
         for nodeid in starting:
             gfs2.check_loaded_dlm(lab.hosts[nodeid])
             processes[nodeid].wait()
-        this_round.play(processes)
+        this_round.execute(processes)
         starting = this_round.victims
 
     # The last phase verifies against data that was never written. Its failure shows that fio would

@@ -44,7 +44,7 @@ class Round:
         return (f'seed {self.seed}: {self.fault.__name__}, victim {self.victim}, '
                 f'other node {self.other}{", /run is full" if self.full_run else ""}')
 
-    def play(self):
+    def execute(self):
         for nodeid in self.cluster.nodeids:
             self.filesystem.start_writer(nodeid, self.own_file(nodeid), pause_ms=200)
         for nodeid in self.cluster.nodeids:
@@ -186,7 +186,7 @@ def run_rounds(lab, seed, choices):
     for number, faults in enumerate(choices):
         this_round = Round(filesystem, seed + number, faults)
         print(lab.events.add(0, 'lab', f'round {number + 1} of {len(choices)}, {this_round}'))
-        this_round.play()
+        this_round.execute()
     filesystem.verify_synced_writes(1)
     filesystem.finish(fsck=True)
 

@@ -24,7 +24,7 @@ def run_cases(lab, tally, *cases):
         lab.note(case.__name__)
         case(lab, hosts)
         hosts.verify_guest_writes()
-        tally.cases({f'guests: {case.__name__}': 'passed'})
+        tally.add_cases({f'guests: {case.__name__}': 'passed'})
 
 
 def kill_guest_qemu(hosts, nodeid, name):

@@ -36,7 +36,7 @@ def fence_node_with_delayed_write(lab, cluster, seconds):
     assert not cluster.find_log_time(1, 'fence-complete 3', start), \
         'the fence completed before the held write'
     san.hold(0)
-    lab.poll(lambda: san.writes(3, start + seconds), what='the held write to reach the disk')
+    lab.poll(lambda: san.write_times(3, start + seconds), what='the held write to reach the disk')
     return start
 
 
@@ -181,7 +181,7 @@ def fence_on_fifty_disks(lab):
     start = cluster.isolate(3)
     after_view = (cluster.wait_logged(1, storage_fenced_log_pattern(3), 0) -
                   cluster.find_log_time(1, 'member-failed 3', 0))
-    preemptions = cluster.san.preemptions(3, 0)
+    preemptions = cluster.san.preemption_times(3, 0)
     assert len(preemptions) == 50
     in_target = max(preemptions) - min(cluster.san.target_log_times('preempts .*', start))
     print(f'the preemptions took {in_target * 1000:.1f} ms in the target; '
@@ -245,7 +245,7 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
     lab.network.disconnect(3, CLUSTER_NETWORK)
     lab.hosts[3].wait_exit(30)
     assert cluster.san.keys()
-    assert not cluster.san.writes(3, start + 2)
+    assert not cluster.san.write_times(3, start + 2)
 
 
 @pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
@@ -370,7 +370,7 @@ def test_fence_without_quorum_waits_for_the_lease_to_expire(lab):
     cluster.connect(2)
     lab.hosts[2].start('vcsctl cluster up lab')
     off = cluster.wait_logged(1, 'fence-result 3 node ?1 power-fenced the node', start)
-    assert off - max(cluster.san.preemptions(3, start)) > RESET
+    assert off - max(cluster.san.preemption_times(3, start)) > RESET
 
 
 @pytest.mark.lab(hosts=6, disk_size=DISK_MIB)

@@ -130,7 +130,7 @@ def test_unreachable_disk_can_be_removed(lab):
     cluster.expect_failure(3)
     lab.hosts[1].start('exec vcsctl fence node lab 3 --yes')
     cluster.wait_logged(1, 'fence-result 3 .*preempted on all disks;', start)
-    assert len(cluster.san.preemptions(3, start)) == 1
+    assert len(cluster.san.preemption_times(3, start)) == 1
 
 
 @pytest.mark.release

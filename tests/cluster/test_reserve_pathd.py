@@ -109,7 +109,7 @@ def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
     lab.sleep(12)
     cluster.wait_lines([1, 2])
     cluster.verify_synced_writes(1)
-    late = cluster.san.writes(3, off)
+    late = cluster.san.write_times(3, off)
     assert not late, f'{len(late)} writes of node 3 landed after it was declared off'
 
 
@@ -138,7 +138,7 @@ def test_late_register_does_not_let_the_fenced_node_fence_the_survivor(lab):
     cluster.pathd[2].kill(signal.SIGCONT)
     lab.sleep(25)
     assert not list(lab.events.find('^runs$', 2, 'run'))
-    assert not cluster.san.preemptions(1, fenced), 'the fenced node has fenced the winner'
+    assert not cluster.san.preemption_times(1, fenced), 'the fenced node has fenced the winner'
 
 
 @pytest.mark.release
@@ -183,10 +183,10 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
 
     start = cluster.isolate(2)
     fenced = cluster.wait_logged(1, 'fence-result 2 .*-fenced', start)
-    assert cluster.san.preemptions(2, start), 'the earlier fence was reused'
+    assert cluster.san.preemption_times(2, start), 'the earlier fence was reused'
     cluster.wait_lines([1])
     cluster.verify_synced_writes(1)
-    assert not cluster.san.writes(2, fenced)
+    assert not cluster.san.write_times(2, fenced)
 
 
 @pytest.mark.release
@@ -230,7 +230,7 @@ def test_node_that_is_paused_during_unfencing_stays_fenced(lab):
     host.resume()
     cluster.pathd[2].kill(signal.SIGCONT)
     lab.sleep(15)
-    assert not cluster.san.preemptions(1, fenced), 'the fenced node has fenced the winner'
+    assert not cluster.san.preemption_times(1, fenced), 'the fenced node has fenced the winner'
 
 
 @pytest.mark.release
@@ -264,7 +264,7 @@ def test_leave_during_unfencing_keeps_the_reservation(lab):
     lab.sleep(1)
     lab.network.disconnect(3, CLUSTER_NETWORK)
     lab.sleep(20)
-    late = cluster.san.writes(3, fenced)
+    late = cluster.san.write_times(3, fenced)
     assert not late, f'{len(late)} writes of node 3 landed after its fence'
     assert cluster.san.keys()
 
@@ -310,7 +310,7 @@ def test_disk_add_does_not_complete_if_a_fenced_node_registers_on_the_new_disk(l
     lab.sleep(1)
     status = job.wait(120)
     assert status and host.run('exec vcsctl disk list').count(' active ') == 1
-    assert not cluster.san.writes(3, fenced)
+    assert not cluster.san.write_times(3, fenced)
     lab.hosts[3].kill()
     cluster.wait_lines([1, 2])
     cluster.verify_synced_writes(1)
@@ -373,7 +373,7 @@ def test_fencing_works_while_daemons_are_killed_at_random(lab):
         run.victim = None
         run.rejoin_victim_and_wait_for_paths()
         failure = rng.choice((soak.partition, soak.total_disconnection, soak.hang))
-        run.play_round(soak.Round(rng.choice(soak.SCSI_PATH_FAULTS), rng.uniform(0.5, 6),
+        run.run_round(soak.Round(rng.choice(soak.SCSI_PATH_FAULTS), rng.uniform(0.5, 6),
                                   rng.choice(soak.NODEIDS), rng.choice(PATHS), failure,
                                   rng.choice(soak.NODEIDS), rng.uniform(-1, 2)))
         run.rejoin_victim_and_wait_for_paths()

@@ -133,10 +133,10 @@ def test_fence_blocks_writes_to_a_disk_whose_reservation_was_released(lab):
     start = cluster.isolate(3)
     lab.hosts[2].run(f'''set -e; for disk in /dev/sd[a-d]; do
         sg_persist -n -o -L -T 7 -K {cluster.keys_of(2)[0]:x} $disk; done''')
-    assert not cluster.san.preemptions(3, start), 'node 3 was preempted before the release'
+    assert not cluster.san.preemption_times(3, start), 'node 3 was preempted before the release'
     fenced = cluster.wait_logged(1, storage_fenced_log_pattern(3), start)
     lab.hosts[3].wait_exit(RESET)
-    late = cluster.san.writes(3, fenced)
+    late = cluster.san.write_times(3, fenced)
     assert not late, (f'{len(late)} writes of node 3 reached a disk after its fence, '
                       f'the last one {max(late) - fenced:.2f} s after it')
 

@@ -44,18 +44,18 @@ def plan_batch(lab, target, first):
 @pytest.mark.slow
 @pytest.mark.parametrize('target', SAMPLE_ROUNDS)
 def test_node_is_fenced_in_time_during_a_storage_fault(lab, target):
-    IscsiSoak(lab, target).play_rounds(SAMPLE_ROUNDS[target])
+    IscsiSoak(lab, target).run_rounds(SAMPLE_ROUNDS[target])
 
 
 @pytest.mark.release
 def test_status_reports_a_wait_cause_while_multipath_queues_io(lab):
-    IscsiSoak(lab, 'lio').play_rounds([Round(soak.array_unreachable, 2 * PATH_TIMEOUT)] * 2)
+    IscsiSoak(lab, 'lio').run_rounds([Round(soak.array_unreachable, 2 * PATH_TIMEOUT)] * 2)
 
 
 @pytest.mark.release
 @pytest.mark.lab(**nvmet.NEEDS)
 def test_status_reports_a_wait_cause_while_nvme_queues_io(lab):
-    NvmeSoak(lab).play_rounds([Round(soak.array_unreachable, 20)])
+    NvmeSoak(lab).run_rounds([Round(soak.array_unreachable, 20)])
 
 
 @pytest.mark.release
@@ -63,11 +63,11 @@ def test_status_reports_a_wait_cause_while_nvme_queues_io(lab):
 @pytest.mark.parametrize('target', SAMPLE_ROUNDS)
 def test_soak_fencing_survives_random_iscsi_faults(lab, target, first):
     """One batch of rounds, on a new cluster."""
-    IscsiSoak(lab, target).play_rounds(plan_batch(lab, target, first))
+    IscsiSoak(lab, target).run_rounds(plan_batch(lab, target, first))
 
 
 @pytest.mark.release
 @pytest.mark.lab(**nvmet.NEEDS)
 @pytest.mark.parametrize('first', range(0, ROUNDS, BATCH))
 def test_nvme_soak_fencing_survives_random_faults(lab, first):
-    NvmeSoak(lab).play_rounds(plan_batch(lab, 'nvmet', first))
+    NvmeSoak(lab).run_rounds(plan_batch(lab, 'nvmet', first))

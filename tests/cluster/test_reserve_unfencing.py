@@ -301,14 +301,14 @@ def test_key_registered_after_the_fence_is_not_used(lab):
     lab.network.disconnect(3, CLUSTER_NETWORK)
     cluster.wait_unfence([3], '^pending.*path sd[ab] is in use without a key', 60)
     lab.sleep(5)
-    assert not cluster.san.writes(3, start)
+    assert not cluster.san.write_times(3, start)
     # Rescan the new path, which now has the key, while udev is stopped and cannot report the path.
     host.start('''killall systemd-udevd
         for path in /sys/class/scsi_disk/1:*; do echo 1 >$path/device/delete; done
         echo - - - >/sys/class/scsi_host/host1/scan
         until set -- /dev/sd[c-z]; [ $# = 2 ]; do usleep 10000; done; exec scribble $*''')
     lab.sleep(5)
-    assert not cluster.san.writes(3, start)
+    assert not cluster.san.write_times(3, start)
     assert host.state == 'off'
 
 

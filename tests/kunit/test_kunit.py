@@ -40,8 +40,8 @@ def fail_if_problems(problems, log):
 
 
 def check_suite(suite, tally, report, log):
-    tally.cases({f'kunit/{suite}.{case}': outcome
-                 for case, outcome in report.cases[suite].items()})
+    tally.add_cases({f'kunit/{suite}.{case}': outcome
+                     for case, outcome in report.cases[suite].items()})
     fail_if_problems(report.problems[suite], log)
     if 'passed' not in report.cases[suite].values():
         pytest.skip('every case needs an option that this kernel lacks')

@@ -38,13 +38,13 @@ class Model:
         required = ['--require-coverage'] if coverage else []
         result = self._run_model('--from', first, '--seeds', count, *required, *options)
         self._require_success(result)
-        self._tally.seeds(count)
+        self._tally.add_seeds(count)
         return result.stdout
 
     def run_cases(self, name, seed, *options):
         """Run the scripted cases and count each as the test name/CASE."""
         result = self._run_model('--cases', '--from', seed, *options)
         lines = re.findall(r'^(ok|not ok) (\S+)$', result.stdout, re.MULTILINE)
-        self._tally.cases({f'{name}/{case}': 'passed' if status == 'ok' else 'failed'
-                           for status, case in lines})
+        self._tally.add_cases({f'{name}/{case}': 'passed' if status == 'ok' else 'failed'
+                               for status, case in lines})
         self._require_success(result)

@@ -30,7 +30,7 @@ HEADER = re.compile(r'# SPDX-.*\nRule: .+\nBug: .+\n(Test: .+\nExpect: .+\n)+')
 SCRATCH = support.BUILD / 'mutants'
 
 
-def expectations(patch):
+def expected_failures(patch):
     """Return the (node id, regular expression) pairs of a patch."""
     header = HEADER.match(patch.read_text())
     assert header, f'{patch.name}: invalid header'
@@ -77,7 +77,7 @@ def test_patches_apply():
     """The mutants apply, and so do the patches with which cluster tests build their modules."""
     for patch in [*PATCHES, *support.TOP.glob('tests/cluster/patches/*.patch')]:
         apply_patch(patch, support.TOP, '--dry-run')
-    assert all(expectations(patch) for patch in PATCHES)
+    assert all(expected_failures(patch) for patch in PATCHES)
 
 
 @pytest.mark.release
@@ -85,7 +85,7 @@ def test_patches_apply():
 def test_bug_is_detected(name, scratch, tmp_path, fresh_seed):
     patch = pathlib.Path(__file__).with_name(f'{name}.patch')
     apply_patch(patch, scratch)
-    for nodeid, expected in expectations(patch):
+    for nodeid, expected in expected_failures(patch):
         report = tmp_path / 'report.xml'
         # With --tier=check, a test that "make check" does not run is deselected.
         result = subprocess.run(

@@ -41,18 +41,19 @@ class Kernel:
     def modinfo(self, field, module):
         return self.machine.run(f'modinfo -k {self.release} -F {field} {module}')
 
-    def warnings(self, module):
+    def vcsctl_check(self, module):
         return vcsctl_check_output(self.machine, module.upper(), self.release)
 
     def assert_patched(self, module):
         assert '/updates/dkms/' in self.modinfo('filename', module)
         assert self.modinfo('version', module) == MODULE_VERSIONS[module]
-        assert not self.warnings(module)
+        assert not self.vcsctl_check(module)
 
     def assert_stock(self, module, cause=None):
         assert f'/kernel/fs/{module}/' in self.modinfo('filename', module)
         assert not self.modinfo('version', module)
-        assert re.fullmatch(f'WARN .*{re.escape(cause)}.*' if cause else '', self.warnings(module))
+        expected = f'WARN .*{re.escape(cause)}.*' if cause else ''
+        assert re.fullmatch(expected, self.vcsctl_check(module))
 
     def build_package(self, name, version, commands):
         """Build a package from the files that the commands create, and return its path."""
@@ -258,7 +259,7 @@ def test_build_failure_keeps_stock_dlm(machine):
 
     # Simulate a power failure that has left the module file empty.
     machine.run(f': >{kernel.modinfo("filename", "dlm")}')
-    assert build in kernel.warnings('dlm')
+    assert build in kernel.vcsctl_check('dlm')
     machine.run(build)
     kernel.assert_patched('dlm')
 

@@ -34,7 +34,7 @@ def test_cmocka(program, tally):
     print(result.stdout)
     cases = {f'unit/{program}.{case}': OUTCOMES[word]
              for word, case in RESULT.findall(result.stdout)}
-    tally.cases(cases)
+    tally.add_cases(cases)
     failed = [case for case in cases if cases[case] == 'failed']
     assert not failed, ' '.join(failed)
     assert result.returncode == 0

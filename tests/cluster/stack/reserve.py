@@ -205,7 +205,7 @@ class ReserveCluster(Filesystems):
         Also verify that no write of the victim reached a disk after that preemption. Returns the
         time at which the victim was declared storage-fenced.
         """
-        preemptions = self.san.preemptions(victim, start)
+        preemptions = self.san.preemption_times(victim, start)
         assert len(preemptions) == len(self.san.disks), \
             f'expected one preemption per disk, found them at the times {preemptions}'
         survivor = next(node.nodeid for node in self.cluster
@@ -213,7 +213,7 @@ class ReserveCluster(Filesystems):
         fenced = self.find_log_time(survivor, storage_fenced_log_pattern(victim), start)
         assert fenced and fenced >= max(preemptions), \
             f'declared fenced at time {fenced}, but preempted at the times {preemptions}'
-        late = self.san.writes(victim, max(preemptions))
+        late = self.san.write_times(victim, max(preemptions))
         assert not late, f'{len(late)} writes of node {victim} reached a disk after its fence'
         return fenced
 

@@ -351,7 +351,7 @@ class Soak:
         plan.failure(self, plan.victim)
         self.lab.hosts[plan.victim].wait_exit(120)
 
-    def play_round(self, plan):
+    def run_round(self, plan):
         """Inject the faults of a round, repair the storage, and check the consequences."""
         lab, start = self.lab, self.lab.now()
         lab.note(str(plan))
@@ -388,9 +388,9 @@ class Soak:
         stalls = self.observer.unexplained
         assert not stalls, f'no wait cause in {len(stalls)} status reports; first at {stalls[0]}'
 
-    def play_rounds(self, plans):
+    def run_rounds(self, plans):
         for plan in plans:
-            self.play_round(plan)
+            self.run_round(plan)
             # Do not reboot the victim of the last round: a reboot costs as much as several rounds.
             if not (plan.failure and plan is plans[-1]):
                 self.rejoin_victim_and_wait_for_paths()
@@ -407,11 +407,11 @@ class IscsiSoak(Soak):
             self.san.separate_alua_group()
         super().__init__(lab, cluster, self.san.target)
 
-    def play_round(self, plan):
+    def run_round(self, plan):
         start = self.lab.now()
-        super().play_round(plan)
+        super().run_round(plan)
         for nodeid in set(NODEIDS) - {plan.victim}:
-            assert not self.san.preemptions(nodeid, start), f'node {nodeid} was fenced'
+            assert not self.san.preemption_times(nodeid, start), f'node {nodeid} was fenced'
 
     def _scribble_until(self, victim, time):
         self.lab.sleep(time - 0.1 - self.lab.now())
@@ -426,7 +426,7 @@ class IscsiSoak(Soak):
         cluster, victim = self.cluster, plan.victim
         survivors = [nodeid for nodeid in NODEIDS if nodeid != victim]
         fenced, off = cluster.check_declared_off(survivors[0], victim, start)
-        assert self.san.writes(victim, start - 1), 'the target logged no write of the victim'
+        assert self.san.write_times(victim, start - 1), 'the target logged no write of the victim'
         assert self.lab.hosts[victim].exit_time < off or plan.failure is long_pause
         view = cluster.find_log_time(survivors[0], f'member-failed {victim}', start)
         written = cluster.wait_lines_after(survivors, max(view, fenced))
@@ -488,7 +488,7 @@ class NvmeSoak(Soak):
         return [record.seq for record in records
                 if (record.type, record.offset) == (nbdlog.WRITE, self.LAST_BLOCK)]
 
-    def play_round(self, plan):
+    def run_round(self, plan):
         """Start the victim's raw writes before the round, because programs start slowly in QEMU."""
         self._since = self.lab.cursor()
         self._read_new_records()
@@ -496,7 +496,7 @@ class NvmeSoak(Soak):
             self.cluster.scribble(plan.victim)
             self.lab.poll(lambda: self._last_block_write_seqs(self._read_new_records()), 60,
                           'a write of the victim')
-        super().play_round(plan)
+        super().run_round(plan)
 
     def _scribble_until(self, _victim, time):
         self.lab.sleep(time - self.lab.now())

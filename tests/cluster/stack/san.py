@@ -212,10 +212,10 @@ class San:
         return [time for event in events
                 if (time := self.target.time_of(int(event.match[1]))) >= start]
 
-    def writes(self, nodeid, start):
+    def write_times(self, nodeid, start):
         """Return the times at which writes of a node reached a disk."""
         return self.target_log_times(f'lands {IQN}:{nodeid}', start)
 
-    def preemptions(self, nodeid, start):
+    def preemption_times(self, nodeid, start):
         """Return the times at which a PREEMPT AND ABORT of a node's key completed."""
         return self.target_log_times(f'preempted ....{nodeid:04x}.*', start)
