@@ -64,8 +64,15 @@ bool failover_count_down_to_tcp_test(struct failover_choice *choice, unsigned in
 	bool is_requested = choice->is_stalled;
 
 	if (choice->tcp_test_in && replied) {
-		/* A TCP test delays the next pings, so a slow link then misses some rounds. */
-		if (!(replied & ~(1U << choice->link)) || --choice->tcp_test_in)
+		/*
+		 * A TCP test delays the next pings, so a slow link then misses some rounds. Keep
+		 * the test scheduled, but forget the stall: the other links may be down for hours.
+		 */
+		if (!(replied & ~(1U << choice->link))) {
+			choice->is_stalled = false;
+			return false;
+		}
+		if (--choice->tcp_test_in)
 			return false;
 		is_requested = true;
 	}

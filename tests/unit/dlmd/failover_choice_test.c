@@ -158,6 +158,16 @@ static void test_missed_round_does_not_cancel_a_tcp_retest(void **state)
 	assert_int_equal(choice.link, 1);
 }
 
+static void test_stall_is_forgotten_while_no_other_link_replies(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 1);
+	choice.is_stalled = true;
+	assert_false(failover_count_down_to_tcp_test(&choice, LINK1));
+	assert_false(choice.is_stalled);
+}
+
 static void test_one_failed_tcp_test_does_not_switch_links(void **state)
 {
 	struct failover_choice choice = { 0 };
@@ -215,6 +225,7 @@ int main(void)
 		cmocka_unit_test(test_no_failback_to_a_link_that_blocks_tcp),
 		cmocka_unit_test(test_tcp_is_tested_once_after_a_link_switch),
 		cmocka_unit_test(test_missed_round_does_not_cancel_a_tcp_retest),
+		cmocka_unit_test(test_stall_is_forgotten_while_no_other_link_replies),
 		cmocka_unit_test(test_one_failed_tcp_test_does_not_switch_links),
 		cmocka_unit_test(test_blocked_links_are_retried_only_while_the_dlm_is_stalled),
 		cmocka_unit_test(test_tcp_is_not_tested_without_another_link),
