@@ -55,8 +55,9 @@ def test_cluster_up_joins_with_valid_files_and_reports_invalid_ones(lab):
     for nodeid in lab.nodeids:
         lab.wait_for('lab: member, quorate', nodeid, 'unit', timeout=60)
 
-    # "vcsctl cluster up" can be repeated, but not with different settings.
+    # "vcsctl cluster up" can be repeated, but not with --foreground or with different settings.
     assert 'lab: member' in third.run('vcsctl cluster up lab')
+    assert must_fail('exec vcsctl cluster up --foreground lab', 'is already running for lab') == 1
     assert must_fail(f'{add_setting_command("stall_timeout = 20000")} && vcsctl cluster up lab',
                      'already joined with settings that differ') == 1
     # Creating a second cluster with the same name is refused, even though the new cluster would use

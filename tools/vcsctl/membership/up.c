@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl cluster up: join a cluster using its configuration file. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include "lib/daemon.h"
+#include "lib/record_dirs.h"
 #include "vcsctl/check/exchange.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/nodelist/store.h"
@@ -155,6 +158,36 @@ static int service_leave_cluster(struct vcsctl *ctl, const char *cluster)
 	return vcsctl_leave(ctl, cluster);
 }
 
+/*
+ * Fail if another process is running the service for @cluster. Two processes would overwrite each
+ * other's temporary files when they store a nodelist, and stopping either would leave the cluster.
+ *
+ * The lock is held until the process exits. Like a cluster name, it is specific to a network
+ * namespace. If the lock file cannot be created, join anyway: the cluster may need this node.
+ */
+static int service_lock_instance(const char *cluster)
+{
+	char path[sizeof(RUN_DIR) + VCS_NAME_MAX + 32];
+	struct flock lock = { .l_type = F_WRLCK };
+	struct stat netns = {};
+	int fd;
+
+	stat("/proc/self/ns/net", &netns);
+	snprintf(path, sizeof(path), RUN_DIR "/%s.%ju.lock", cluster, (uintmax_t)netns.st_ino);
+	mkdir(RUN_DIR, 0755);
+	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd >= 0 && !fcntl(fd, F_SETLK, &lock))
+		return VCSCTL_OK;
+	if (fd >= 0 && errno == EAGAIN)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "\"vcsctl cluster up --foreground\" is already running for %s on this host; see \"systemctl status vcs@%s\", or omit --foreground to wait for quorum",
+				   cluster, cluster);
+	fprintf(stderr,
+		"vcsctl: warning: cannot lock %s, so a second instance would not be detected: %m\n",
+		path);
+	return VCSCTL_OK;
+}
+
 static int service_run(struct vcsctl *ctl, struct join_request *join, const struct conf_node *self)
 {
 	const struct vcsctl_wait_spec spec = {
@@ -166,8 +199,10 @@ static int service_run(struct vcsctl *ctl, struct join_request *join, const stru
 		.signals = daemon_open_signalfd(false),
 		.check_first = true,
 	};
-	int ret;
+	int ret = service_lock_instance(join->cluster);
 
+	if (ret)
+		return ret;
 	join->seconds = 0;
 	join->signals = spec.signals;
 	join->on_log = service_on_join_log_entry;
