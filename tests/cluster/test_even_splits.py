@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Four nodes of which two fail: the tie-breaker, and "vcsctl quorum force"."""
 
-import signal
-
 import pytest
 
 from stack import configuration, gfs2
@@ -234,16 +232,12 @@ def test_fenced_node_does_not_rejoin_a_cluster_with_forced_quorum(lab):
 @pytest.mark.slow
 def test_interrupted_override_does_not_leave_nodes_declared_off(lab):
     """Leftover *.off files would keep vcs-fenced from powering the nodes on after a fence."""
-    find_records = 'find /run/vcs /var/lib/vcs -name "*.off"; :'
     configuration.start_cluster(lab)
     lab.network.partition([1, 2], [3, 4])
     configuration.wait_output(lab.hosts[3], 'status', 'vcsctl quorum force -h')
     since = lab.cursor()
-    command = lab.hosts[3].spawn(f'trap "" HUP; exec vcsctl {FORCE}', 'force')
+    command = lab.hosts[3].spawn(f'exec vcsctl {FORCE}', 'force')
     lab.wait_for('checking the network', 3, 'force', since)
-    # As under nohup, an ignored signal must not end the command.
-    command.kill(signal.SIGHUP)
-    assert lab.hosts[3].run(find_records)
-    command.kill(signal.SIGINT)
+    command.kill()
     assert command.wait() != 0
-    assert not lab.hosts[3].run(find_records)
+    assert not lab.hosts[3].run('find /run/vcs /var/lib/vcs -name "*.off"; :')

@@ -82,7 +82,7 @@ $(unit)/vcsctl/membership_test: mocked += bootstrap_record_check
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster_raw nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \
-	agent_run declared_off_add declared_off_is_recorded declared_off_remove_record
+	agent_run declared_off_hold declared_off_add
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_and_fence override_verify_single_node_join next_kernel_without_modules
 $(unit)/vcsctl/patched_modules_test: mocked += geteuid glob uname

@@ -47,13 +47,9 @@ static void print_error(int code, const char *where, const char *text)
 void vcsctl_set_termination_handler(void (*handler)(int))
 {
 	static const int signals[] = { SIGHUP, SIGINT, SIGPIPE, SIGQUIT, SIGTERM };
-	static void (*previous)(int) = SIG_DFL;
 
-	/* A signal that the parent process has set to be ignored, as nohup does, stays ignored. */
 	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
-		if (signal(signals[i], handler) == SIG_IGN && previous != SIG_IGN)
-			signal(signals[i], SIG_IGN);
-	previous = handler;
+		signal(signals[i], handler);
 }
 
 int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)

@@ -62,7 +62,7 @@ void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 uint32_t vcsctl_parse_number(const struct vcsctl *ctl, const char *what,
 			     const char *text, uint32_t min, uint32_t max);
 
-/* Set the handler, SIG_IGN or SIG_DFL for all signals with which a user can end the command. */
+/* Set SIG_IGN or SIG_DFL for all signals with which a user can end the command. */
 void vcsctl_set_termination_handler(void (*handler)(int));
 
 /*

@@ -20,7 +20,8 @@
 static char directory[32];
 static const char *distrusted_device;
 static unsigned int watched_seconds;
-static uint32_t declared_off;
+/* The node that was last passed to declared_off_hold(), and to declared_off_add(). */
+static uint32_t held_node, recorded_node;
 static char agent_runs[256];
 static json_t *groups, *members;
 static struct nodelist kernel_nodelist;
@@ -105,20 +106,16 @@ const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
 	return strcmp(device->name, distrusted_device) ? NULL : "1";
 }
 
-bool __wrap_declared_off_is_recorded(const char *cluster, uint32_t nodeid)
+bool __wrap_declared_off_hold(const char *cluster, uint32_t nodeid)
 {
-	return false;
+	held_node = nodeid;
+	return true;
 }
 
 bool __wrap_declared_off_add(const char *cluster, uint32_t nodeid)
 {
-	declared_off = nodeid;
+	recorded_node = nodeid;
 	return true;
-}
-
-void __wrap_declared_off_remove_record(const char *cluster, uint32_t nodeid)
-{
-	declared_off = 0;
 }
 
 struct agent_result __wrap_agent_run(const struct device *device, const char *action)
@@ -126,7 +123,7 @@ struct agent_result __wrap_agent_run(const struct device *device, const char *ac
 	struct agent_result result = { .end = AGENT_EXITED, .code = 1 };
 
 	/* The node must already be declared off, or vcs-fenced could power it on again. */
-	assert_int_equal(declared_off, 3);
+	assert_int_equal(held_node, 3);
 	sprintf(agent_runs + strlen(agent_runs), "%s %s;", device->name, action);
 	if (!strncmp(device->plug, "off", 3))
 		result.code = strcmp(action, "status") ? 0 : 2;
@@ -150,7 +147,7 @@ static void verify_node_is_off(const char *left, const char *right, const char *
 	fclose(file);
 	distrusted_device = distrusted;
 	agent_runs[0] = '\0';
-	declared_off = 0;
+	held_node = 0;
 	assert_int_equal(override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_OK);
 }
 
@@ -320,6 +317,15 @@ static void inquorate_node_does_not_power_off_a_possible_majority(void **state)
 	assert_null(strstr(agent_runs, " off;"));
 }
 
+static void nodes_are_recorded_as_off_only_if_the_checks_pass(void **state)
+{
+	recorded_node = 0;
+	assert_int_equal(verify_two_nodes_off("off", "on"), VCSCTL_ERROR);
+	assert_int_equal(recorded_node, 0);
+	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
+	assert_int_equal(recorded_node, 3);
+}
+
 static void override_is_refused_if_any_node_answers_ping(void **state)
 {
 	for (pinged_node = 2; pinged_node <= 3; pinged_node++) {
@@ -451,6 +457,7 @@ int main(void)
 		TEST(killed_agent_does_not_verify_power_off),
 		TEST(override_is_refused_if_any_device_stays_on),
 		TEST(inquorate_node_does_not_power_off_a_possible_majority),
+		TEST(nodes_are_recorded_as_off_only_if_the_checks_pass),
 		TEST(override_is_refused_if_any_node_answers_ping),
 		TEST(override_is_refused_if_node_answers_ping_on_link_1),
 		TEST(override_is_refused_on_a_witness),

@@ -18,7 +18,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -72,11 +71,6 @@ struct override {
 	bool fence_conf_outdated;
 	/* For at least one node, the fence devices did not confirm the power-off. */
 	bool unverified;
-	/*
-	 * For each of @nodes, whether this command has recorded the node as powered off. These
-	 * records are removed if the override fails or is interrupted.
-	 */
-	bool recorded[VCS_NODELIST_MAX_NODES];
 };
 
 static const char *override_get_node_label(const struct override *override, uint32_t nodeid)
@@ -404,20 +398,18 @@ static int load_fence_devices(struct override *override)
 	return VCSCTL_OK;
 }
 
-/* Record that the nodes must stay off, so that vcs-fenced does not power them on after a fence. */
-static void mark_nodes_declared_off(struct override *override)
+/*
+ * Call @mark for each node, so that vcs-fenced does not power the nodes on after a fence. @mark is
+ * declared_off_hold() or declared_off_add().
+ */
+static void mark_nodes_declared_off(const struct override *override,
+				    bool (*mark)(const char *cluster, uint32_t nodeid))
 {
-	const char *cluster = override->conf.cluster, *label;
-	uint32_t nodeid;
-	size_t i;
+	for (size_t i = 0; i < override->nr_nodes; i++) {
+		uint32_t nodeid = override->nodes[i].nodeid;
+		const char *label = override_get_node_label(override, nodeid);
 
-	for (i = 0; i < override->nr_nodes; i++) {
-		nodeid = override->nodes[i].nodeid;
-		label = override_get_node_label(override, nodeid);
-		if (declared_off_is_recorded(cluster, nodeid))
-			continue;
-		override->recorded[i] = declared_off_add(cluster, nodeid);
-		if (!override->recorded[i])
+		if (!mark(override->conf.cluster, nodeid))
 			fprintf(stderr,
 				"%s: cannot record that the node is powered off: %m; a later fence with action=reboot might power it back on\n",
 				label);
@@ -765,40 +757,14 @@ static int refuse_if_maybe_storage_fenced(const struct override *override)
 			   override_get_node_label(override, found));
 }
 
-static void unmark_nodes_declared_off(const struct override *override)
-{
-	for (size_t i = 0; i < override->nr_nodes; i++)
-		if (override->recorded[i])
-			declared_off_remove_record(override->conf.cluster,
-						   override->nodes[i].nodeid);
-}
-
-static const struct override *running_override;
-static pid_t running_pid;	/* child processes inherit the signal handler */
-
-static void unmark_nodes_and_terminate(int signo)
-{
-	if (getpid() == running_pid)
-		unmark_nodes_declared_off(running_override);
-	signal(signo, SIG_DFL);
-	raise(signo);
-}
-
 static int verify_no_activity_then_fence(struct override *override)
 {
-	int ret = VCSCTL_OK;
-
-	running_override = override;
-	running_pid = getpid();
-	vcsctl_set_termination_handler(unmark_nodes_and_terminate);
-	mark_nodes_declared_off(override);
+	mark_nodes_declared_off(override, declared_off_hold);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
-	if (check_no_network_activity(override) || verify_no_writers_then_fence(override)) {
-		unmark_nodes_declared_off(override);
-		ret = VCSCTL_ERROR;
-	}
-	vcsctl_set_termination_handler(SIG_DFL);
-	return ret;
+	if (check_no_network_activity(override) || verify_no_writers_then_fence(override))
+		return VCSCTL_ERROR;
+	mark_nodes_declared_off(override, declared_off_add);
+	return VCSCTL_OK;
 }
 
 int override_verify_and_fence(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids,
