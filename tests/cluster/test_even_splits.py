@@ -110,6 +110,12 @@ def test_forced_quorum_lets_the_half_without_the_tie_breaker_continue(lab):
         lab.hosts[nodeid].kill()
     configuration.wait_output(lab.hosts[3], 'status', 'vcsctl quorum force -h')
     cluster[3].vcsctl_must_fail('quorum force lab node1 --yes', 'node2 is also missing')
+    # Kill the command before it can confirm the fences. A second run must confirm them.
+    since = lab.cursor()
+    command = lab.hosts[3].spawn(f'exec vcsctl {FORCE}', 'force')
+    cluster[4].wait_event('quorum', since, 120, quorate=True)
+    command.kill()
+    configuration.wait_output(lab.hosts[3], 'status', 'is NOT fenced yet')
     assert 'vcsctl node set lab node2 votes=1' in lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
     filesystem.write_on_all([3, 4])
     assert 'has been missing since quorum was forced' in cluster[3].vcsctl('check', 120)[1]

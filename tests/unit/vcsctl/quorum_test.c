@@ -11,7 +11,10 @@
 extern const struct vcsctl_cmd cmd_quorum_force;
 
 static struct change cluster;
-static bool was_applied;
+static bool was_applied, was_quorate;
+/* Whether nodes 2 and 3 have left the view, and whether their fences are then still pending. */
+static bool nodes_left_view, fences_are_pending;
+static int verify_result;
 static size_t nr_verified, nr_confirmed, nr_incarnations;
 
 void __wrap_nodelist_change_begin(struct change *change, struct vcsctl *ctl, char **argv)
@@ -27,6 +30,7 @@ uint32_t __wrap_resolve_node_or_exit(struct change *change, const char *name)
 
 int __wrap_nodelist_change_apply(struct change *change, change_edit_fn edit, void *arg)
 {
+	assert_int_equal(change->force, !was_quorate);
 	was_applied = true;
 	return edit(change, &change->nodelist, arg);
 }
@@ -51,23 +55,30 @@ int __wrap_override_verify_and_fence(struct vcsctl *ctl, const char *cluster,
 {
 	assert_false(was_applied);
 	nr_verified = nr;
-	return VCSCTL_OK;
+	return verify_result;
 }
 
 bool __wrap_vcsctl_is_quorate(struct vcsctl *ctl, const char *cluster)
 {
-	return was_applied;
+	return was_quorate || was_applied;
 }
 
-json_t *__wrap_vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster)
+static json_t *missing_incarnations(void)
 {
 	return json_pack("[{s:i, s:s}, {s:i, s:s}]", "nodeid", 2, "incarnation", "b",
 			 "nodeid", 3, "incarnation", "c");
 }
 
+json_t *__wrap_vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster)
+{
+	if (nodes_left_view)
+		return json_pack("[{s:i, s:s}]", "nodeid", 1, "incarnation", "a");
+	return missing_incarnations();
+}
+
 json_t *__wrap_vcsctl_incomplete_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	return json_array();
+	return fences_are_pending ? missing_incarnations() : json_array();
 }
 
 json_t *__wrap_vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
@@ -160,6 +171,53 @@ static void rejoin_advice_omits_node_that_is_being_removed(void **state)
 	assert_null(strstr(output, " 3 votes=1"));
 }
 
+/* Simulates a command that was interrupted after the cluster had become quorate. */
+static void simulate_interrupted_force(void)
+{
+	for (size_t i = 1; i < 3; i++) {
+		cluster.nodelist.nodes[i].votes = 0;
+		cluster.nodelist.nodes[i].outdated = true;
+	}
+	was_quorate = true;
+	nodes_left_view = true;
+	fences_are_pending = true;
+}
+
+static void repeated_force_verifies_nodes_and_confirms_pending_fences(void **state)
+{
+	simulate_interrupted_force();
+	verify_result = VCSCTL_ERROR;
+	assert_int_equal(force_quorum(true), VCSCTL_ERROR);
+	assert_int_equal(nr_verified, 2);
+	assert_int_equal(nr_confirmed, 0);
+	verify_result = VCSCTL_OK;
+	assert_int_equal(force_quorum(true), VCSCTL_OK);
+	assert_int_equal(nr_confirmed, 2);
+	assert_int_equal(nr_incarnations, 2);
+}
+
+static void repeated_force_does_not_power_off_fenced_nodes(void **state)
+{
+	simulate_interrupted_force();
+	fences_are_pending = false;
+	assert_int_equal(force_quorum(true), VCSCTL_OK);
+	assert_true(was_applied);
+	assert_int_equal(nr_verified, 0);
+	assert_int_equal(nr_confirmed, 0);
+}
+
+static void force_is_refused_if_quorate_and_a_node_was_not_forced_out(void **state)
+{
+	simulate_interrupted_force();
+	cluster.nodelist.nodes[2].outdated = false;
+	assert_int_equal(force_quorum(true), VCSCTL_ERROR);
+	simulate_interrupted_force();
+	cluster.nodelist.nodes[2].votes = 1;
+	assert_int_equal(force_quorum(true), VCSCTL_ERROR);
+	assert_int_equal(nr_verified, 0);
+	assert_false(was_applied);
+}
+
 static int reset_cluster(void **state)
 {
 	cluster = (struct change){ .nodelist = { .self = 1, .nr = 3 } };
@@ -168,6 +226,10 @@ static int reset_cluster(void **state)
 			.nodeid = i + 1, .votes = 1, .state = VCS_NODELIST_ACTIVE,
 		};
 	was_applied = false;
+	was_quorate = false;
+	nodes_left_view = false;
+	fences_are_pending = false;
+	verify_result = VCSCTL_OK;
 	nr_verified = 0;
 	nr_confirmed = 0;
 	nr_incarnations = 0;
@@ -184,6 +246,9 @@ int main(void)
 		TEST(force_is_refused_if_missing_voteless_node_is_not_named),
 		TEST(force_is_refused_with_reservation_fencing),
 		TEST(rejoin_advice_omits_node_that_is_being_removed),
+		TEST(repeated_force_verifies_nodes_and_confirms_pending_fences),
+		TEST(repeated_force_does_not_power_off_fenced_nodes),
+		TEST(force_is_refused_if_quorate_and_a_node_was_not_forced_out),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -210,13 +210,50 @@ static void print_rejoin_instructions(struct change *change, const struct missin
 	}
 }
 
+/* Returns true if an earlier run of this command has revoked the votes of all @missing nodes. */
+static bool votes_are_already_revoked(struct change *change, const struct missing_nodes *missing)
+{
+	for (size_t i = 0; i < missing->nr; i++)
+		if (missing->votes[i] ||
+		    !nodelist_find(&change->nodelist, missing->nodeids[i])->outdated)
+			return false;
+	return true;
+}
+
+/* Returns the members and the incomplete fences, in one array. */
+static json_t *get_unfenced_incarnations(struct change *change)
+{
+	json_t *incarnations = vcsctl_dump(change->ctl, VCS_CMD_GET_NODE, change->conf.cluster);
+	json_t *fences = vcsctl_incomplete_fences(change->ctl, change->conf.cluster, 0);
+
+	json_array_extend(incarnations, fences);
+	json_decref(fences);
+	return incarnations;
+}
+
+static bool any_missing_node_is_unfenced(struct change *change, const struct missing_nodes *missing)
+{
+	json_t *incarnations = get_unfenced_incarnations(change), *entry;
+	bool found = false;
+	size_t i;
+
+	json_array_foreach(incarnations, i, entry)
+		found |= is_declared_off(missing, vcs_json_int(entry, "nodeid"));
+	json_decref(incarnations);
+	return found;
+}
+
+/*
+ * The cluster becomes quorate before this command has finished. A repeated command therefore
+ * continues in a quorate cluster, provided that it would not change any votes.
+ */
 static int force_quorum(struct change *change, struct missing_nodes *missing, bool yes)
 {
 	const char *cluster = change->conf.cluster;
-	json_t *fences;
+	bool quorate = vcsctl_is_quorate(change->ctl, cluster);
 	int ret;
 
-	if (vcsctl_is_quorate(change->ctl, cluster))
+	if (quorate && !votes_are_already_revoked(change, missing))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s is already quorate, so there is no need to force quorum; if it is waiting for a node to be fenced, see \"vcsctl fence confirm -h\"",
 				   cluster);
@@ -240,21 +277,22 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 	ret = check_all_missing_nodes_listed(change, missing);
 	if (ret)
 		return ret;
+	/*
+	 * If no fence is left to confirm, only wait for the members to store the nodelist. Do not
+	 * power off the missing nodes again, because they may be booting after a repair.
+	 */
+	if (quorate && !any_missing_node_is_unfenced(change, missing))
+		return nodelist_change_apply(change, revoke_missing_node_votes, missing);
 	warn_about_removed_nodes(change);
 	ret = yes ? VCSCTL_OK : prompt_to_force_quorum(change, missing);
 	if (ret)
 		return ret;
-	missing->incarnations = vcsctl_dump(change->ctl, VCS_CMD_GET_NODE, cluster);
-	fences = vcsctl_incomplete_fences(change->ctl, cluster, 0);
-	json_array_extend(missing->incarnations, fences);
-	json_decref(fences);
-	change->force = true;
+	missing->incarnations = get_unfenced_incarnations(change);
+	change->force = !quorate;
 	ret = override_verify_and_fence(change->ctl, change->conf.path, missing->nodeids,
 					missing->nr) ?:
 	      nodelist_change_apply(change, revoke_missing_node_votes, missing) ?:
 	      confirm_missing_node_fences(change, missing);
-	if (!ret)
-		print_rejoin_instructions(change, missing);
 	json_decref(missing->incarnations);
 	return ret;
 }
@@ -270,6 +308,7 @@ static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
 	struct change change;
 	bool yes = false;
 	uint32_t nodeid;
+	int ret;
 
 	while (vcsctl_getopt(ctl, argc, argv, "y", options) != -1)
 		yes = true;
@@ -289,7 +328,10 @@ static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
 		missing.votes[missing.nr] = nodelist_find(&change.nodelist, nodeid)->votes;
 		missing.nodeids[missing.nr++] = nodeid;
 	}
-	return nodelist_change_end(&change, force_quorum(&change, &missing, yes));
+	ret = force_quorum(&change, &missing, yes);
+	if (!ret)
+		print_rejoin_instructions(&change, &missing);
+	return nodelist_change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_quorum_force = {
@@ -302,6 +344,7 @@ const struct vcsctl_cmd cmd_quorum_force = {
 "\n"
 "The command makes the same checks as \"vcsctl fence confirm\". It fails if a node\n"
 "shows activity, and otherwise tries to POWER OFF the nodes.\n"
+"If the command times out or is interrupted, run it again.\n"
 "\n"
 "  -y, --yes             do not prompt; the safety checks still run\n",
 	.run = quorum_force_main,
