@@ -205,22 +205,39 @@ static void disk_access_is_required_only_for_gfs2_lockspaces(void **state)
 	assert_int_equal(run_override_with_group("guests", 2), VCSCTL_OK);
 }
 
-/* Returns true if an override warns that a lockspace at @level has no disk heartbeats. */
-static bool warns_of_missing_heartbeats(const char *level, const char *plug)
+/* Returns true if an override prints @warning. Node 3's right power supply has the plug @plug. */
+static bool override_prints(const char *warning, const char *plug)
 {
 	FILE *terminal = stderr;
 	char *text = NULL;
 	size_t size;
 	bool warns;
 
-	groups = json_pack("[{s:s, s:s, s:i}]", "listener", "dlm:visible", "level", level,
-			   "nodeid", 3);
 	stderr = open_memstream(&text, &size);
 	verify_node_is_off("off", plug, "");
 	fclose(stderr);
 	stderr = terminal;
-	warns = strstr(text, "vcs_dlm writes no disk heartbeats");
+	warns = strstr(text, warning);
 	free(text);
+	return warns;
+}
+
+static void override_warns_if_a_node_is_not_verified_to_be_off(void **state)
+{
+	static const char warning[] = "warning: not every node was verified to be off";
+
+	assert_true(override_prints(warning, "broken"));
+	assert_false(override_prints(warning, "off"));
+}
+
+/* Returns true if an override warns that a lockspace at @level has no disk heartbeats. */
+static bool warns_of_missing_heartbeats(const char *level, const char *plug)
+{
+	bool warns;
+
+	groups = json_pack("[{s:s, s:s, s:i}]", "listener", "dlm:visible", "level", level,
+			   "nodeid", 3);
+	warns = override_prints("vcs_dlm writes no disk heartbeats", plug);
 	json_decref(groups);
 	groups = NULL;
 	return warns;
@@ -451,6 +468,7 @@ int main(void)
 		TEST(distrusted_device_is_not_used),
 		TEST(journals_are_watched_for_longer_than_the_failure_timeout),
 		TEST(disk_access_is_required_only_for_gfs2_lockspaces),
+		TEST(override_warns_if_a_node_is_not_verified_to_be_off),
 		TEST(override_warns_vcs_dlm_lacks_disk_heartbeats),
 		TEST(journal_watch_is_short_only_if_all_nodes_are_verified_off),
 		TEST(joining_node_ignores_disk_heartbeats_only_of_other_running_peers),
