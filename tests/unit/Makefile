@@ -71,6 +71,8 @@ $(unit)/vcsctl/journal_activity_test: mocked += glob fopen poll disk_open layout
 	layout_open_journal layout_map_block gfs2_fstab_find
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
+$(unit)/vcsctl/link_test: mocked += nodelist_change_begin resolve_node_or_exit \
+	nodelist_change_apply nodelist_change_end get_node_label link_interface_find
 $(unit)/vcsctl/log_test: mocked += vcsctl_subscribe vcsctl_dump vcsctl_try_dump \
 	vcsctl_get_cluster vcsctl_fail vcsctl_fail_error poll vcs_client_fd vcs_client_dispatch
 $(unit)/vcsctl/module_test: mocked += popen pclose file_read_line vcs_client_open vcs_client_close \

@@ -36,6 +36,19 @@ static int count_addresses_already_on_link(struct nodelist *nodelist,
 	return matches;
 }
 
+static int check_address_is_local(struct change *change, const struct link_addr *addr)
+{
+	struct link_interface interface;
+	char text[INET6_ADDRSTRLEN];
+
+	if (link_interface_find(&interface, addr))
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_USAGE,
+			   "%s is this host, but none of its network interfaces has the address %s; correct the address, or configure it first",
+			   get_node_label(change, change->nodelist.self),
+			   link_addr_text(addr, text));
+}
+
 /*
  * Assign the addresses to the lowest link number that none of the named nodes uses. If an
  * interrupted run of this command has already assigned the addresses to a link, reuse that link.
@@ -64,6 +77,8 @@ static int add_link_to_nodelist(struct change *change, struct nodelist *nodelist
 					   "%s was removed concurrently; run the command without it",
 					   get_node_label(change, args->nodes[i].nodeid));
 		ret = set_link_address(change, nodelist, node, args->link, &args->nodes[i].addr);
+		if (!ret && node->nodeid == nodelist->self)
+			ret = check_address_is_local(change, &args->nodes[i].addr);
 	}
 	nodelist_for_each(node, nodelist)
 		if (!ret && node->links.addr[args->link].family &&
@@ -94,9 +109,13 @@ static void print_added_link(const struct change *change, unsigned int link)
 {
 	const struct nodelist_entry *node;
 
-	change_printf(change,
-		      "Added link %u to %s. Verify it on each node with \"vcsctl check\".\n",
-		      link, change->conf.cluster);
+	if (change->nodelist.config_version == change->base_version)
+		change_printf(change, "Link %u of %s already has these addresses.\n", link,
+			      change->conf.cluster);
+	else
+		change_printf(change,
+			      "Added link %u to %s. Verify it on each node with \"vcsctl check\".\n",
+			      link, change->conf.cluster);
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state == VCS_NODELIST_ACTIVE && !node->links.addr[link].family)
 			change_printf(change, "%s has no address on link %u.\n",
