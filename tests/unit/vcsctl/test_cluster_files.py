@@ -2,9 +2,12 @@
 """vcsctl cluster create writes a cluster's files; vcsctl check finds errors in them."""
 
 import os
+import re
 import subprocess
 
 import pytest
+
+import support
 
 pytestmark = pytest.mark.quick
 
@@ -35,6 +38,32 @@ def test_create_writes_a_cluster_file_and_refuses_to_overwrite_it(shell):
     assert 'File exists' in shell('vcsctl cluster create $PWD/alpha.conf a=198.51.100.1', status=1)
     assert 'alpha.conf:16: unknown key "colour" in [node 3]' in shell(
         'echo "colour = red" >>alpha.conf; vcsctl check $PWD/alpha.conf', status=2)
+
+
+def check_with_options(shell, write, *lines):
+    """Run "vcsctl check" on a one-node cluster whose [cluster] section has these lines."""
+    write('alpha.conf', '\n'.join(['[cluster]', *lines, '[node 1]', 'address = 198.51.100.1',
+                                   f'name = {os.uname().nodename}\n']))
+    output = shell('vcsctl check $PWD/alpha.conf', status=None)
+    assert 'alpha.conf: 1 node' in output
+    return output
+
+
+def test_check_reports_unknown_cluster_options(shell, write):
+    output = check_with_options(shell, write, 'heart = 100', 'failure_timeout = 9000')
+    assert re.search(r'FAIL  files .*alpha.conf:2: unknown option "heart" in \[cluster\]', output)
+    assert re.search(r'alpha.conf:3: unknown option "failure_timeout".*vcsctl cluster set', output)
+    assert 'unknown option' not in check_with_options(shell, write, 'provider = other', 'heart = 1')
+
+
+def test_check_accepts_every_option_of_the_core_and_of_cman(shell, write):
+    sources = ''.join((support.TOP / directory / 'options.c').read_text()
+                      for directory in ('vcs/core', 'cman_plugin'))
+    keys = set(re.findall(r'"(\w+)=(?:",\t+parse_|%s" \})', sources))
+    assert {'fence', 'heartbeat'} <= keys
+    # These options are not allowed in the file.
+    keys -= {'bind', 'disks', 'machine_id', 'nodeid', 'peers'}
+    assert 'unknown option' not in check_with_options(shell, write, *(f'{key} = 1' for key in keys))
 
 
 @pytest.mark.parametrize('node, status, message', [
