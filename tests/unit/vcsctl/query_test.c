@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests the output of "vcsctl status", "node list" and "log" for what the kernel reports. */
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+#include "lib/file.h"
 #include "world.h"
 
 static void status_shows_wait_cause_and_duration(void **state)
@@ -29,6 +32,27 @@ static void node_list_shows_no_view_after_eviction(void **state)
 	world.evicted = true;
 	assert_int_equal(vcsctl(&cmd_node_list, "alpha", ""), VCSCTL_OK);
 	assert_output("alpha has no current membership view (state: evicted)");
+}
+
+static void node_list_marks_witnesses(void **state)
+{
+	static const char fence_conf[] = "[node 2]\nwitness = 1\n";
+	char path[64];
+	json_t *nodes;
+
+	write_conf("[node 2]\naddress = 192.0.2.2\n");
+	snprintf(path, sizeof(path), "%s/fence.conf", conf_dir);
+	assert_true(file_write_synced(path, 0600, fence_conf, strlen(fence_conf)));
+	assert_int_equal(vcsctl(&cmd_node_list, "alpha", ""), VCSCTL_OK);
+	assert_output("  this node\n");
+	assert_output("  witness\n");
+	assert_int_equal(vcsctl(&cmd_node_list, "alpha --json", ""), VCSCTL_OK);
+	nodes = json_loads(output, 0, NULL);
+	assert_false(vcs_json_true(json_array_get(nodes, 0), "witness"));
+	assert_true(vcs_json_true(json_array_get(nodes, 1), "witness"));
+	json_decref(nodes);
+	unlink(path);
+	remove_conf();
 }
 
 static void status_shows_remaining_grace_period(void **state)
@@ -60,6 +84,7 @@ int main(void)
 		cmocka_unit_test_setup(status_shows_wait_cause_and_duration, world_setup),
 		cmocka_unit_test_setup(node_list_shows_no_view_after_eviction, world_setup),
 		cmocka_unit_test_setup(status_shows_remaining_grace_period, world_setup),
+		cmocka_unit_test_setup(node_list_marks_witnesses, world_setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -436,6 +436,27 @@ static const char *format_number_cell(const json_t *node, const char *key, char 
 	return json_object_get(node, key) ? text : "-";
 }
 
+static void nodes_mark_witnesses(json_t *nodes, const char *cluster)
+{
+	struct conf conf;
+	json_t *node;
+	size_t i;
+
+	if (conf_name_is_reserved(cluster))
+		return;
+	conf_locate(&conf, cluster);
+	json_array_foreach(nodes, i, node)
+		if (conf_node_is_witness(&conf, vcs_json_int(node, "nodeid")))
+			json_object_set_new(node, "witness", json_true());
+}
+
+static const char *format_remark_cell(const json_t *node)
+{
+	if (vcs_json_true(node, "witness"))
+		return vcs_json_true(node, "local") ? "this node, witness" : "witness";
+	return vcs_json_true(node, "local") ? "this node" : "";
+}
+
 static void nodes_print(const json_t *nodes, bool verbose)
 {
 	static const char *const titles[] = {
@@ -452,7 +473,7 @@ static void nodes_print(const json_t *nodes, bool verbose)
 	size_t i;
 
 	json_array_foreach(nodes, i, node) {
-		mark = vcs_json_true(node, "local") ? "this node" : "";
+		mark = format_remark_cell(node);
 		table_add_row(table, (const char *[]) {
 			format_number_cell(node, "nodeid", nodeid),
 			format_string_cell(node, "name"),
@@ -487,6 +508,7 @@ static int node_list_main(struct vcsctl *ctl, int argc, char **argv)
 	log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, name, &e);
 	fences = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE, name, &e);
 	nodes = nodes_collect(ctl, cluster, log, fences);
+	nodes_mark_witnesses(nodes, name);
 	if (ctl->json)
 		vcsctl_print_json(nodes);
 	else if (json_array_size(nodes))
