@@ -484,12 +484,11 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 
 /*
  * Decides whether this command may confirm the fence of @nodeid after forcing its removal. Returns
- * true if the node is still active in the nodelist, or if a nodelist change is in progress
- * (config_version is odd).
+ * true if the node is still active in the nodelist, or if a nodelist change is in progress.
  */
 static bool removal_may_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 {
-	return nodelist->config_version % 2 ||
+	return nodelist_change_in_progress(nodelist) ||
 	       nodelist_find(nodelist, nodeid)->state == VCS_NODELIST_ACTIVE;
 }
 

@@ -267,7 +267,7 @@ void nodelist_change_begin(struct change *change, struct vcsctl *ctl, char **arg
 	ret = conf_load(&change->conf) ?: reload_nodelist(change) ?:
 	      check_initial_nodelist_is_complete(change);
 	change->base_version = change->nodelist.config_version +
-			       change->nodelist.config_version % 2;
+			       nodelist_change_in_progress(&change->nodelist);
 	if (!ret && change->nodelist.stored_version < 0)
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "this node cannot store a new nodelist, because its cluster service is not running; run \"systemctl start vcs@%s\" on every node",
@@ -522,7 +522,7 @@ static int nodelist_change_try_apply(struct change *change, change_edit_fn edit,
 	snprintf(change->wait_reason, sizeof(change->wait_reason),
 		 "the members have not agreed on the nodelist change; see \"vcsctl status %s\"",
 		 change->conf.cluster);
-	if (cur->config_version % 2 && !change->force) {
+	if (nodelist_change_in_progress(cur) && !change->force) {
 		check_members_stored_nodelist(change);
 		return CHANGE_RETRY;
 	}
@@ -531,9 +531,9 @@ static int nodelist_change_try_apply(struct change *change, change_edit_fn edit,
 	ret = edit(change, &next, arg);
 	/*
 	 * If the edit changed nothing, just wait for the members to store the nodelist. But if a
-	 * change is unfinished (odd config_version), submit even an unchanged nodelist.
+	 * change is unfinished, submit even an unchanged nodelist.
 	 */
-	if (!ret && nodelist_equal(&next, cur) && cur->config_version % 2 == 0) {
+	if (!ret && nodelist_equal(&next, cur) && !nodelist_change_in_progress(cur)) {
 		ret = check_members_stored_nodelist(change);
 	} else if (!ret && change->expected_version &&
 		   cur->config_version > change->expected_version) {
@@ -562,7 +562,7 @@ static int nodelist_change_try_apply(struct change *change, change_edit_fn edit,
 /* The kernel suspends two_node while a change is in progress. Returns a suffix for a message. */
 static const char *two_node_warning(const struct nodelist *nodelist)
 {
-	if (!nodelist->two_node || nodelist->config_version % 2 == 0)
+	if (!nodelist->two_node || !nodelist_change_in_progress(nodelist))
 		return "";
 	return ". Until the change is complete, the cluster stops if either node fails";
 }

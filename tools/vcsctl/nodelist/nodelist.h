@@ -59,6 +59,12 @@ struct nodelist {
 #define nodelist_for_each(node, nodelist) \
 	for (node = (nodelist)->nodes; node < (nodelist)->nodes + (nodelist)->nr; node++)
 
+/* A change takes two steps, and the config_version is odd between them. */
+static inline bool nodelist_change_in_progress(const struct nodelist *nodelist)
+{
+	return nodelist->config_version % 2;
+}
+
 /* Read the kernel's nodelist. Returns 0, or a negative errno with the details in ctl->client. */
 int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist);
 /* Add the addresses of links 1 to 3 to the nested VCS_A_NODE attribute that is being built. */

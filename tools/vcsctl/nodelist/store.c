@@ -110,7 +110,7 @@ static int store_fence_sections_of_version(const struct conf *conf, const struct
 		 * Do not delete a removed node's fence.conf section until the nodelist change is
 		 * complete, because the node may still have to be fenced.
 		 */
-		if (nodelist->config_version % 2 && !json_object_size(sections))
+		if (nodelist_change_in_progress(nodelist) && !json_object_size(sections))
 			continue;
 		if (fence_sections_import(conf, node->nodeid, sections, last_error))
 			return -1;
@@ -257,7 +257,7 @@ static int store_conf_file(struct conf *conf, struct nodelist *nodelist)
 
 static bool local_node_is_removed(struct nodelist *nodelist)
 {
-	return nodelist->config_version % 2 == 0 &&
+	return !nodelist_change_in_progress(nodelist) &&
 	       nodelist_find(nodelist, nodelist->self)->state != VCS_NODELIST_ACTIVE;
 }
 
@@ -293,10 +293,10 @@ int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
 	    (nodelist->has_key && store_cluster_key(conf, nodelist)))
 		return -1;
 	/*
-	 * Do not rewrite NAME.conf while a nodelist change is in progress (odd config_version), or
-	 * on a removed node, which still needs its own [node] section.
+	 * Do not rewrite NAME.conf while a nodelist change is in progress, or on a removed node,
+	 * which still needs its own [node] section.
 	 */
-	return nodelist->config_version % 2 || local_node_is_removed(nodelist) ?
+	return nodelist_change_in_progress(nodelist) || local_node_is_removed(nodelist) ?
 		       0 :
 		       store_conf_file(conf, nodelist);
 }
@@ -309,7 +309,7 @@ int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
 static void put_disk_list_if_digest_matches(struct vcsctl *ctl, const struct conf *conf,
 					    const struct nodelist *nodelist)
 {
-	if (!conf->disks || nodelist->config_version % 2)
+	if (!conf->disks || nodelist_change_in_progress(nodelist))
 		return;
 	if (disk_digest_matches(nodelist->user_data, conf))
 		vcsctl_put_string(ctl, VCS_A_DISKS,
