@@ -374,8 +374,8 @@ def test_fencing_works_while_daemons_are_killed_at_random(lab):
         run.rejoin_victim_and_wait_for_paths()
         failure = rng.choice((soak.partition, soak.total_disconnection, soak.hang))
         run.run_round(soak.Round(rng.choice(soak.SCSI_PATH_FAULTS), rng.uniform(0.5, 6),
-                                  rng.choice(soak.NODEIDS), rng.choice(PATHS), failure,
-                                  rng.choice(soak.NODEIDS), rng.uniform(-1, 2)))
+                                 rng.choice(soak.NODEIDS), rng.choice(PATHS), failure,
+                                 rng.choice(soak.NODEIDS), rng.uniform(-1, 2)))
         run.rejoin_victim_and_wait_for_paths()
         print(killer.kills)
     killer.running = False
