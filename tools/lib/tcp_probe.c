@@ -92,11 +92,14 @@ static uint16_t tcp_checksum(const struct prober *prober, const struct sockaddr_
 	return ~(sum + (sum >> 16));
 }
 
-/* Returns the kernel's path MTU for @to, or 0 if it is unknown. */
+/*
+ * Returns the kernel's path MTU for TCP packets to @to, or 0 if it is unknown. After a failover,
+ * only TCP is routed over the other link, so a UDP socket would report the MTU of link 0.
+ */
 static size_t route_mtu(const struct sockaddr_storage *to)
 {
 	bool v6 = to->ss_family == AF_INET6;
-	int fd = socket(to->ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	int fd = socket(to->ss_family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP);
 	socklen_t len = sizeof(int);
 	int mtu = 0;
 

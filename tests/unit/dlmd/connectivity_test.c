@@ -166,6 +166,22 @@ static void test_path_mtu_fault_is_detected(void **state)
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 }
 
+/* After a failover, only TCP is routed over the other link, which may have a larger MTU. */
+static void test_probe_uses_mtu_of_failover_route(void **state)
+{
+	enum reach reach;
+
+	listen_on_peer(PEER);
+	run_in_ns(peer_ns, "ip route change 10.9.0.0/24 dev vb advmss 8960");
+	run_in_ns(local_ns, "ip link set va mtu 9000 && ip route add " PEER " dev va mtu 1500");
+	run_in_ns(local_ns, "ip route add " PEER " dev va table 5");
+	run_in_ns(local_ns, "ip rule add pref 5 ipproto tcp lookup 5");
+	reach = probe_port(LOCAL, PEER);
+	run_in_ns(local_ns, "ip rule del pref 5 && ip route flush table 5");
+	run_in_ns(local_ns, "ip route del " PEER " && ip link set va mtu 1500");
+	assert_int_equal(reach, REACH_SMALL);
+}
+
 /* A peer with a smaller MTU advertises that limit, and the probe must not exceed it. */
 static void test_smaller_peer_mtu_is_respected(void **state)
 {
@@ -732,6 +748,7 @@ int main(void)
 		cmocka_unit_test(test_probe_reports_closed_port_as_refused),
 		cmocka_unit_test_teardown(test_dropped_replies_are_detected, stop_listening),
 		cmocka_unit_test_teardown(test_path_mtu_fault_is_detected, stop_listening),
+		cmocka_unit_test_teardown(test_probe_uses_mtu_of_failover_route, stop_listening),
 		cmocka_unit_test_teardown(test_smaller_peer_mtu_is_respected, stop_listening),
 		cmocka_unit_test_teardown(test_peers_are_probed_in_parallel, stop_listening),
 		cmocka_unit_test(test_probe_fails_if_local_address_is_missing),
