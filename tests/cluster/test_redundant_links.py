@@ -215,7 +215,12 @@ def test_links_are_reported_added_and_removed_online(lab):
 
     first.run('exec ip link set eth1 mtu 1300')
     assert 'link 1 (10.88.0.2) does not carry packets of 1500' in cluster[1].vcsctl('check')[1]
-    first.run('exec ip link set eth1 mtu 1500')
+    # Link 1 has the larger MTU, but its switch passes only packets that fit link 0.
+    first.run('ip link set eth1 mtu 1500 && ip link set eth0 mtu 1300')
+    nft.add_firewall(lab.hosts[2], 'input', 'iifname eth1 meta length gt 1300 drop')
+    assert 'link 1 (10.88.0.2) does not carry packets of 1500' in cluster[1].vcsctl('check')[1]
+    nft.remove_firewall(lab.hosts[2])
+    first.run('exec ip link set eth0 mtu 1500')
     nft.add_firewall(lab.hosts[2], 'input', 'iifname eth1 tcp dport 21064 drop')
     assert 'link 1 (10.88.0.2) drops packets to TCP port 21064' in cluster[1].vcsctl('check')[1]
     nft.remove_firewall(lab.hosts[2])

@@ -127,13 +127,13 @@ static bool link_blocks_dlm_port(const struct check *check, unsigned int link,
 	       node.reach == REACH_NONE && !node.refused;
 }
 
-/* Returns the MTU of the local interface of link 0, or 0 if it is unknown. */
-static int link0_mtu(const struct check *check)
+/* Returns the MTU of the local interface of @link, or 0 if it is unknown. */
+static int link_mtu(const struct check *check, unsigned int link)
 {
 	struct link_interface interface;
 	char mtu[16] = "";
 
-	if (link_interface_find(&interface, &check->self->links[0]))
+	if (link_interface_find(&interface, &check->self->links[link]))
 		file_read_line(mtu, sizeof(mtu), "/sys/class/net/%s/mtu", interface.name);
 	return atoi(mtu);
 }
@@ -159,9 +159,11 @@ static void check_dlm_uses_link_0(struct check *check, uint32_t nodeid)
 static void check_link_carries_dlm(struct check *check, uint32_t nodeid, unsigned int link,
 				   const char *address)
 {
+	/* After a failover, old connections use the MTU of link 0, and new ones that of @link. */
+	unsigned int mtu_link = link_mtu(check, link) > link_mtu(check, 0) ? link : 0;
 	const char *name = node_label_for_report(check, nodeid);
+	int mtu = link_mtu(check, mtu_link);
 	char interface[IF_NAMESIZE];
-	int mtu = link0_mtu(check);
 	struct icmp_probe ping;
 	struct link_addr addr;
 
@@ -178,8 +180,8 @@ static void check_link_carries_dlm(struct check *check, uint32_t nodeid, unsigne
 			     link, address, if_indextoname(ping.ifindex, interface) ?: "?");
 	else if (link && mtu && !icmp_probe_address(&addr, mtu).replied)
 		check_report(check, CHECK_WARN, name,
-			     "link %u (%s) does not carry packets of %d bytes, the MTU of link 0, so the DLM may be unable to use it; set the same MTU on all links",
-			     link, address, mtu);
+			     "link %u (%s) does not carry packets of %d bytes, the local MTU of link %u, so the DLM may be unable to use it; set the same MTU on all links, on every node and switch",
+			     link, address, mtu, mtu_link);
 	else if (link && !conf_node_is_witness(check->conf, nodeid) &&
 		 link_blocks_dlm_port(check, link, &addr))
 		check_report(check, CHECK_WARN, name,
