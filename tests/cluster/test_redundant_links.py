@@ -19,6 +19,13 @@ STALL_LIMIT = 1
 # The routing table does not exist until its first route is added.
 SHOW_FAILOVER_STATE = ('ip route show table 21064 2>/dev/null; ip rule | grep 21064; '
                        'ip address show lo | grep 10.77; :')
+# Rewrites the addresses of node 3 as a NAT router would. The rules are stateless, so that they also
+# apply to the heartbeats of a running cluster.
+NAT_RULES = """table ip router {
+chain in { type filter hook prerouting priority raw; ip daddr 10.77.0.3 ip daddr set 10.99.0.3; }
+chain out { type filter hook postrouting priority raw; ip saddr 10.99.0.3 ip saddr set 10.77.0.3; }
+}
+"""
 
 
 def mount_and_write(cluster):
@@ -357,6 +364,54 @@ def test_node_without_its_link_0_address_can_mount(lab):
     for node in cluster:
         assert '10.77.0.3 ' in node.vcsctl('node list')[1]
     mount_and_write(cluster).write_on_all()
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=2, dlm=False)
+@pytest.mark.parametrize('link0, management, prefix',
+                         [('10.78.0.', '10.99.0.', 24), ('fd78::', 'fd99::', 64)],
+                         ids=['ipv4', 'ipv6'])
+def test_link_0_does_not_move_to_the_management_network(lab, link0, management, prefix):
+    """Node 2 loses its link 0 address, but its default route still leads to node 1."""
+    for host in lab.hosts.values():
+        address = f'{link0}{host.nodeid}'
+        host.address = f'[{address}]' if ':' in address else address
+        host.run('for i in 0 1; do cd /proc/sys/net/ipv6/conf/eth$i; '
+                 'echo 0 >accept_dad; echo 0 >disable_ipv6; done; '
+                 f'ip address add {address}/{prefix} dev eth0 && '
+                 f'ip address add {management}{host.nodeid}/{prefix} dev eth1')
+    cluster = Cluster(lab)
+    cluster.form()
+    lab.hosts[2].run(f'ip route add default via {management}1 && ip address flush dev eth0')
+    # Address discovery would take less time than this, and would bring the link up again.
+    lab.sleep(FAULT_SECONDS)
+    assert link_states(cluster[1]) == {(2, 0): 'down', (2, 1): 'up'}
+
+
+@pytest.mark.slow
+@pytest.mark.lab(links=1, dlm=False, software=nft.SOFTWARE)
+def test_node_behind_nat_keeps_link_0_if_it_may_be_the_only_link(lab):
+    """Node 3 lacks its nodelist address, and reaches the other nodes through a gateway."""
+    lab.run_on_all('ip address add 10.99.0.$NODEID/24 dev eth0 && '
+                   'ip address add 10.89.0.$NODEID/24 dev eth0')
+    lab.run_on_all('exec ip route add 10.77.0.3 via 10.99.0.3', [1, 2])
+    cluster = configuration.start_cluster(lab)
+    host, since = lab.hosts[3], lab.cursor()
+    host.put('/tmp/nat.nft', NAT_RULES)
+    host.run('nft -f /tmp/nat.nft && ip address del 10.77.0.3/24 dev eth0 && '
+             'ip route add 10.77.0.1 via 10.99.0.1 && ip route add 10.77.0.2 via 10.99.0.2')
+
+    # A link that is added after the join might not work.
+    lab.hosts[1].run('exec vcsctl link add node1=10.89.0.1 node3=10.89.0.3')
+    host.run('exec ip route add blackhole 10.89.0.1')
+    lab.poll(lambda: link_states(cluster[1])[3, 1] == 'down', what='link 1 to be down')
+    assert not lab.events.find('"event":"suspect"', source='monitor', since=since)
+
+    # Node 3 now joins with two links, but shares only link 0 with node 2.
+    host.run('ip route del blackhole 10.89.0.1 && vcsctl cluster down lab')
+    configuration.wait_members(lab.hosts[1], [1, 2])
+    configuration.start_unit(host)
+    configuration.wait_members(lab.hosts[2], [1, 2, 3])
 
 
 @pytest.mark.slow
