@@ -320,6 +320,17 @@ def test_only_link_between_two_other_nodes_cannot_be_removed(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(links=1, dlm=False)
+def test_link_removal_needs_no_reply_from_a_member_without_that_link(lab):
+    configuration.start_cluster(lab)
+    lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth0')
+    lab.hosts[1].run('exec vcsctl link add node1=10.89.0.1 node3=10.89.0.3')
+    # The members are queried with pings.
+    lab.hosts[2].run('exec ip rule add to 10.77.0.1 ipproto 1 blackhole')
+    assert 'Removed link 1' in lab.hosts[1].run('exec vcsctl link remove 1')
+
+
+@pytest.mark.slow
 @pytest.mark.lab(hosts=2, dlm=False)
 def test_unfinished_change_in_a_two_node_cluster_is_explained(lab):
     """Node 2 cannot store the new nodelist, and the cluster then needs both nodes."""
