@@ -366,7 +366,7 @@ static int bridge_set_owner_locked(struct ub_bridge *bridge, struct sk_buff *skb
 	hdr = genlmsg_put_reply(reply, info, &ub_genl_family, 0,
 				VCS_UB_CMD_CLAIM);
 	if (!hdr || ub_fill_claim_reply(reply, bridge, view)) {
-		ub_bridge_disconnect_locked(bridge, "failed to send the CLAIM reply to the daemon");
+		ub_bridge_disconnect_locked(bridge, "the state does not fit into the CLAIM reply");
 		return ub_nl_error(info, VCS_UB_A_CLUSTER, -EMSGSIZE,
 				   "CLUSTER: CLAIM failed, because the kernel's state does not fit into the reply");
 	}

@@ -390,7 +390,7 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 	 */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
-	/* cman_was_running_when_forced() relies on the first sender having stored the nodelist. */
+	/* Send only a stored nodelist, which cman_self_predates_forced_quorum() relies on. */
 	if (cman_nodes_with_outdated_nodelist(own) && sm->reconfig.stored <= own->version)
 		return;
 	if (reply_ratelimit_try_acquire(sm, index))
@@ -449,7 +449,7 @@ static bool forced_nodelist_has_older_base(const struct cman_sm *sm,
  * one remaining node stores @forced before it is sent in a NODELIST message, and never advertises
  * an earlier nodelist again.
  */
-bool cman_was_running_when_forced(const struct cman_sm *sm, const struct cman_nodelist *forced)
+bool cman_self_predates_forced_quorum(const struct cman_sm *sm, const struct cman_nodelist *forced)
 {
 	cman_set peers = cman_nodes_eligible_to_join(forced) &
 			 ~cman_nodes_with_outdated_nodelist(forced) & ~cman_self_bit(sm);
@@ -500,7 +500,8 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 	 * waiting for that member, although it still votes in the second cluster (safety.rst, T5).
 	 */
 	if (sm->role == CMAN_ROLE_MEMBER && next->forced &&
-	    cman_nodes_with_outdated_nodelist(next) && !cman_was_running_when_forced(sm, next)) {
+	    cman_nodes_with_outdated_nodelist(next) &&
+	    !cman_self_predates_forced_quorum(sm, next)) {
 		cman_log(sm, CMAN_LOG_FORCE_SECOND_CLUSTER, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	}

@@ -14,13 +14,13 @@ const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
 							 bool force);
 /* If the HELLO from node @index shows an older nodelist, send our nodelist to that node. */
 void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg);
-bool cman_was_running_when_forced(const struct cman_sm *sm, const struct cman_nodelist *forced);
+bool cman_self_predates_forced_quorum(const struct cman_sm *sm, const struct cman_nodelist *forced);
 /* Handle a NODELIST or RECONFIG message, even from a node that is not in the local nodelist. */
 enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg,
 					   const struct cman_nodelist **adopt);
 /* Return the new nodelist that the next view should carry, or NULL if no change is ready. */
 const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
-/* Return the members that have stored nodelist @version or a later one. */
+/* Return the members that have stored version @version of the nodelist, or a later version. */
 cman_set cman_members_with_stored_version(const struct cman_sm *sm, u64 version);
 /*
  * True if a nodelist mismatch keeps this member from regaining quorum. That is the case if quorum

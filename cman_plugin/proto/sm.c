@@ -127,7 +127,7 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	cman_recover_exclude_acceptors(sm, ended);
 	cman_consensus_exclude_acceptors(sm, ended);
 	if (nodes->forced)
-		sm->join.survivor = cman_was_running_when_forced(sm, nodes);
+		sm->join.survivor = cman_self_predates_forced_quorum(sm, nodes);
 	if (nodes->forced || cman_nodes_with_outdated_nodelist(nodes) || cman_self_is_removed(sm))
 		sm_request_nodelist_store(sm);
 	if (cman_self_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)

@@ -184,7 +184,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
 
     def wait_nodelist_version(number, votes):
         for node in cluster.select(three):
-            lab.wait_for(rf'stored nodelist version {number}\b', node.nodeid, 'corosyncd',
+            lab.wait_for(rf'saved nodelist version {number}\b', node.nodeid, 'corosyncd',
                          timeout=60)
             assert node.sysfs('expected_votes') == str(votes)
         cluster.wait_commits(*three)

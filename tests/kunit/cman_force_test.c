@@ -451,7 +451,7 @@ static void decision_after_forced_quorum_is_dropped_test(struct kunit *test)
  * 4. They must then refuse node 1's forced nodelist, which lacks node 4 (safety.rst, T5).
  * Otherwise, they would form the next cluster without fencing node 4.
  */
-static void add_node_and_expect_force_refused(struct sm_world *w)
+static void add_node_and_expect_forced_nodelist_refused(struct sm_world *w)
 {
 	struct kunit *test = w->test;
 	struct cman_nodelist *nodes;
@@ -482,7 +482,7 @@ static void add_node_and_expect_force_refused(struct sm_world *w)
 
 static void forced_nodelist_without_added_node_is_refused_test(struct kunit *test)
 {
-	add_node_and_expect_force_refused(create_forced_quorum_world(test));
+	add_node_and_expect_forced_nodelist_refused(create_forced_quorum_world(test));
 }
 
 /* Remove the powered-off node @n, and replace its entry with a tombstone and a removal notice. */
@@ -507,7 +507,7 @@ static void forced_nodelist_without_readded_node_is_refused_test(struct kunit *t
 	run_ticks(w, WAIT_TICKS);
 	delete_node(w, 3);
 	fail_peers_and_force_quorum(w);
-	add_node_and_expect_force_refused(w);
+	add_node_and_expect_forced_nodelist_refused(w);
 }
 
 /* Quorum is forced, and then node 3 is deleted. Node 2 can still rejoin with its old nodelist. */

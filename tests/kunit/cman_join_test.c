@@ -272,7 +272,7 @@ static void replayed_join_is_ignored_test(struct kunit *test)
 }
 
 /* The coordinator ignores a JOIN that predates the joiner's latest challenge response. */
-static void outdated_join_is_dropped_test(struct kunit *test)
+static void stale_join_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_JOIN };
@@ -288,7 +288,7 @@ static void outdated_join_is_dropped_test(struct kunit *test)
 }
 
 /* A joining node ignores a challenge that is older than the last one it has answered. */
-static void outdated_challenge_is_dropped_test(struct kunit *test)
+static void stale_challenge_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_CHALLENGE, .nonce = 4711 };
@@ -480,8 +480,8 @@ static struct kunit_case cman_join_cases[] = {
 	KUNIT_CASE(join_is_refused_if_options_differ_test),
 	KUNIT_CASE(join_is_refused_if_tie_breaker_differs_test),
 	KUNIT_CASE(replayed_join_is_ignored_test),
-	KUNIT_CASE(outdated_join_is_dropped_test),
-	KUNIT_CASE(outdated_challenge_is_dropped_test),
+	KUNIT_CASE(stale_join_is_dropped_test),
+	KUNIT_CASE(stale_challenge_is_dropped_test),
 	KUNIT_CASE(broken_link_blocks_join_test),
 	KUNIT_CASE(join_that_restores_quorum_ignores_broken_link_test),
 	KUNIT_CASE(unanswered_join_is_logged_and_retried_test),

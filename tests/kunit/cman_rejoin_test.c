@@ -285,9 +285,9 @@ static void only_remaining_node_is_not_exempt_from_waiting_test(struct kunit *te
 	struct cman_nodelist *forced = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 
 	forced->node[1].outdated = true;
-	KUNIT_EXPECT_TRUE(test, cman_was_running_when_forced(w->nodes[0].sm, forced));
+	KUNIT_EXPECT_TRUE(test, cman_self_predates_forced_quorum(w->nodes[0].sm, forced));
 	forced->node[2].outdated = true;
-	KUNIT_EXPECT_FALSE(test, cman_was_running_when_forced(w->nodes[0].sm, forced));
+	KUNIT_EXPECT_FALSE(test, cman_self_predates_forced_quorum(w->nodes[0].sm, forced));
 }
 
 static struct kunit_case cman_rejoin_cases[] = {

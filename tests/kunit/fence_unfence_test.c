@@ -139,7 +139,7 @@ static void storage_fence_node_2(struct kunit *test, u32 lease_ms)
 	msleep(WAIT_MS);
 }
 
-static void leave_keeps_access_if_peer_is_storage_fenced_test(struct kunit *test)
+static void leave_keeps_registration_if_peer_is_storage_fenced_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 
@@ -323,7 +323,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(pending_agent_unfence_blocks_start_test),
 	KUNIT_CASE(clean_leave_gives_up_storage_access_test),
 	KUNIT_CASE(unacked_leave_keeps_storage_access_test),
-	KUNIT_CASE(leave_keeps_access_if_peer_is_storage_fenced_test),
+	KUNIT_CASE(leave_keeps_registration_if_peer_is_storage_fenced_test),
 	KUNIT_CASE(lease_expiry_completes_fence_test),
 	KUNIT_CASE(lease_wait_starts_when_storage_fence_completes_test),
 	KUNIT_CASE(absent_node_needs_fence_test),

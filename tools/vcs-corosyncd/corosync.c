@@ -518,7 +518,8 @@ static void join_or_leave_cpg_group(struct corosync *corosync)
 	result = wanted ? cpg_join(corosync->cpg, &name) : cpg_leave(corosync->cpg, &name);
 	if (result != CS_OK) {
 		if (result != CS_ERR_TRY_AGAIN)
-			log_error_once(corosync, "cannot join or leave the CPG group");
+			log_error_once(corosync, wanted ? "cannot join the CPG group" :
+							  "cannot leave the CPG group");
 		return;
 	}
 	corosync->joined = wanted;

@@ -99,7 +99,8 @@ static void complete_nodelist_save(struct node *node, int err)
 	save->done = !err && save->digest == node->sm.config.nodelist_digest;
 	if (!save->done)
 		return;
-	node_log(node, "stored nodelist version %llu", node->sm.config.nodes.version);
+	node_log(node, "saved nodelist version %llu to %s", node->sm.config.nodes.version,
+		 node->env.file);
 	report_nodelist_stored(node, node->sm.config.nodes.version);
 }
 

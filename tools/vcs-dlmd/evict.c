@@ -194,7 +194,7 @@ void evict_partitioned_nodes(const struct link *nodes, size_t nr, size_t local,
 	if (!query_cluster(&view))
 		return;
 	/*
-	 * Evict nodes only for the "expired" links, which have been broken long enough. But first
+	 * Evict nodes only for the links in @expired, which have been broken long enough. But first
 	 * check that the cluster would stay quorate if all broken links had to be resolved by
 	 * eviction. If it would not, do not evict any node.
 	 */

@@ -36,7 +36,7 @@ struct health_members {
 	struct health_report reports[GROUP_NODES_MAX];	/* latest report from each member */
 };
 
-/* Evict the nodes that cause the links in the reports' @expired bitmaps to be broken. */
+/* Evict the nodes responsible for links that have been broken too long (@expired in a report). */
 void health_evict_for_broken_links(const struct health_members *group);
 /*
  * Of the deadlocked nodes, evict only the one with the lowest index, so that no two nodes fence

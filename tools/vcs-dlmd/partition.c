@@ -27,9 +27,10 @@ static uint64_t peers_with_bad_link(const uint64_t *links, size_t nr, size_t nod
  * Return the eviction score of @node. The node with the highest score is evicted first. Links to
  * @victims are ignored.
  *
- * If @node has no link in @expired, the score is 0. Otherwise, it is the number of @node's links in
- * @broken. GROUP_NODES_MAX is added if an expired link leads to a peer outside @candidates, because
- * that peer cannot be evicted instead.
+ * The score is 0 unless one of @node's links has been broken long enough for an eviction
+ * (@expired). Otherwise, it is the number of @node's broken links. If a link in @expired leads to a
+ * peer outside @candidates, only @node can be evicted for that link, so add GROUP_NODES_MAX to
+ * evict @node first.
  */
 static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
 			uint64_t candidates, uint64_t victims)

@@ -593,7 +593,7 @@ static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 }
 
 /* A node that has not finished discovery must refuse a forced nodelist. */
-static void check_early_force_is_refused(struct sim *sim, struct sim_inc *inc)
+static void check_early_forced_nodelist_is_refused(struct sim *sim, struct sim_inc *inc)
 {
 	struct cman_nodelist list = inc->sm->config.nodes;
 	u32 i;
@@ -707,7 +707,7 @@ void sim_reconfig_admin_step(struct sim *sim)
 		return;
 	if (sim->now < inc->sm->join.discovery_start_ms + 500 &&
 	    inc->sm->role != CMAN_ROLE_MEMBER) {
-		check_early_force_is_refused(sim, inc);
+		check_early_forced_nodelist_is_refused(sim, inc);
 	} else if (sim->healed) {
 		if (sim->now > sim->heal_at + 30000)
 			intervene_manually(sim, inc);

@@ -549,9 +549,9 @@ static void test_only_lvm_recovers_while_failed_node_address_is_in_use(void **st
 }
 
 /*
- * REPLAY_REQUIRED must stay set while another lockspace holds the failed node's DLM address
- * (safety.rst, S8). Releasing that address does not help GFS2 to identify the journal, so vcs-dlmd
- * must replay the journal.
+ * If another lockspace holds the failed node's DLM address, REPLAY_REQUIRED must not be lowered to
+ * REPLAY_PREFERRED (safety.rst, S8). The DLM has lost the node's journal ID, so it cannot tell GFS2
+ * which journal to replay, even after the address has been removed.
  */
 static void test_replay_stays_required_while_failed_node_address_is_in_use(void **state)
 {
@@ -568,10 +568,10 @@ static void test_replay_stays_required_while_failed_node_address_is_in_use(void 
 
 /*
  * A member that has asked its peers to replay must wait for their results, even if the failed
- * node's DLM address is released (safety.rst, S8). A peer that has started its DLM may still be
- * replaying.
+ * node's DLM address has been removed (safety.rst, S8). A peer that has started its DLM may still
+ * be replaying.
  */
-static void test_wait_for_peer_replay_continues_after_address_release(void **state)
+static void test_wait_for_peer_replay_continues_after_address_removal(void **state)
 {
 	struct lockspace *ls = recover_with_addr_in_use();
 
@@ -988,7 +988,7 @@ int main(void)
 		cmocka_unit_test(test_journals_are_replayed_for_a_possible_first_mounter),
 		cmocka_unit_test(test_only_lvm_recovers_while_failed_node_address_is_in_use),
 		cmocka_unit_test(test_replay_stays_required_while_failed_node_address_is_in_use),
-		cmocka_unit_test(test_wait_for_peer_replay_continues_after_address_release),
+		cmocka_unit_test(test_wait_for_peer_replay_continues_after_address_removal),
 		cmocka_unit_test(test_new_member_does_not_report_gfs2_as_resumed),
 		cmocka_unit_test(test_member_replays_on_peer_request_after_dlm_start),
 		cmocka_unit_test(test_only_recovered_mount_reports_journals_as_replayed),

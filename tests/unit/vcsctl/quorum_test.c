@@ -172,7 +172,7 @@ static void rejoin_advice_omits_node_that_is_being_removed(void **state)
 }
 
 /* Simulates a command that was interrupted after the cluster had become quorate. */
-static void simulate_interrupted_force(void)
+static void simulate_interrupted_quorum_force(void)
 {
 	for (size_t i = 1; i < 3; i++) {
 		cluster.nodelist.nodes[i].votes = 0;
@@ -183,9 +183,9 @@ static void simulate_interrupted_force(void)
 	fences_are_pending = true;
 }
 
-static void repeated_force_verifies_nodes_and_confirms_pending_fences(void **state)
+static void repeated_quorum_force_verifies_nodes_and_confirms_pending_fences(void **state)
 {
-	simulate_interrupted_force();
+	simulate_interrupted_quorum_force();
 	verify_result = VCSCTL_ERROR;
 	assert_int_equal(force_quorum(true), VCSCTL_ERROR);
 	assert_int_equal(nr_verified, 2);
@@ -196,9 +196,9 @@ static void repeated_force_verifies_nodes_and_confirms_pending_fences(void **sta
 	assert_int_equal(nr_incarnations, 2);
 }
 
-static void repeated_force_does_not_power_off_fenced_nodes(void **state)
+static void repeated_quorum_force_does_not_power_off_fenced_nodes(void **state)
 {
-	simulate_interrupted_force();
+	simulate_interrupted_quorum_force();
 	fences_are_pending = false;
 	assert_int_equal(force_quorum(true), VCSCTL_OK);
 	assert_true(was_applied);
@@ -206,12 +206,12 @@ static void repeated_force_does_not_power_off_fenced_nodes(void **state)
 	assert_int_equal(nr_confirmed, 0);
 }
 
-static void force_is_refused_if_quorate_and_a_node_was_not_forced_out(void **state)
+static void quorum_force_is_refused_if_quorate_and_a_node_was_not_forced_out(void **state)
 {
-	simulate_interrupted_force();
+	simulate_interrupted_quorum_force();
 	cluster.nodelist.nodes[2].outdated = false;
 	assert_int_equal(force_quorum(true), VCSCTL_ERROR);
-	simulate_interrupted_force();
+	simulate_interrupted_quorum_force();
 	cluster.nodelist.nodes[2].votes = 1;
 	assert_int_equal(force_quorum(true), VCSCTL_ERROR);
 	assert_int_equal(nr_verified, 0);
@@ -246,9 +246,9 @@ int main(void)
 		TEST(force_is_refused_if_missing_voteless_node_is_not_named),
 		TEST(force_is_refused_with_reservation_fencing),
 		TEST(rejoin_advice_omits_node_that_is_being_removed),
-		TEST(repeated_force_verifies_nodes_and_confirms_pending_fences),
-		TEST(repeated_force_does_not_power_off_fenced_nodes),
-		TEST(force_is_refused_if_quorate_and_a_node_was_not_forced_out),
+		TEST(repeated_quorum_force_verifies_nodes_and_confirms_pending_fences),
+		TEST(repeated_quorum_force_does_not_power_off_fenced_nodes),
+		TEST(quorum_force_is_refused_if_quorate_and_a_node_was_not_forced_out),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
