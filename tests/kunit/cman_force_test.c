@@ -592,6 +592,31 @@ static void inquorate_member_refuses_stale_forced_nodelist_test(struct kunit *te
 }
 
 /*
+ * Node 1 misses a change, and cannot receive packets when quorum is forced on it. Node 2 has seen
+ * node 1 with the old nodelist, and so rules out a second cluster. It must still keep the change.
+ */
+static void member_that_predates_forced_quorum_keeps_its_change_test(struct kunit *test)
+{
+	struct sm_world *w = create_reconfig_world(test, 3);
+	struct cman_nodelist *nodes;
+
+	w->nodes[0].off = true;
+	run_ticks(w, 2 * WAIT_TICKS);
+	nodes = edit_nodelist(w, 1, 0, CMAN_NODE_ACTIVE);
+	nodes->user_data_len = 1;
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
+	run_ticks(w, WAIT_TICKS);
+	w->nodes[2].off = true;
+	w->cut[1] = BIT(0);
+	reboot_node(w, 0);
+	run_ticks(w, 2 * WAIT_TICKS);
+	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1) | BIT(2), 0, true), 0);
+	w->cut[1] = 0;
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 2);
+}
+
+/*
  * Both sides have forced quorum. The forced nodelist with the higher version is based on the older
  * nodelist.
  */
@@ -635,6 +660,7 @@ static struct kunit_case cman_force_cases[] = {
 	KUNIT_CASE(outdated_node_with_joint_nodelist_rejoins_test),
 	KUNIT_CASE(forced_nodelist_missing_a_change_is_refused_test),
 	KUNIT_CASE(inquorate_member_refuses_stale_forced_nodelist_test),
+	KUNIT_CASE(member_that_predates_forced_quorum_keeps_its_change_test),
 	KUNIT_CASE(forced_nodelist_with_newer_base_is_kept_test),
 	{}
 };
