@@ -31,6 +31,7 @@ def plant_files(tmp_path):
 
     def write(files):
         for name, text in files.items():
+            (tree / name).parent.mkdir(parents=True, exist_ok=True)
             (tree / name).write_text(text + '\n')
         support.run('git', 'add', *files, cwd=tree)
         return tree
