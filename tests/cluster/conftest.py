@@ -168,6 +168,9 @@ def configurations(node):
                          f'{list(tiers)}')
 
 
+# Without tryfirst, the order of the parameters in a test ID would depend on when pytest loads this
+# file, and so on the paths on the command line.
+@pytest.hookimpl(tryfirst=True)
 def pytest_generate_tests(metafunc):
     if 'lab' not in metafunc.fixturenames:
         return
