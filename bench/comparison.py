@@ -415,7 +415,7 @@ def draw_recovery_chart():
 
 def make_benchmark(name, summary, measure, make_table, chart=None):
     def report(rows):
-        loads = [row['host_load'] for row in rows]
+        load = results.format_range([round(row['host_load'], 1) for row in rows])
         # Count the runs instead of using the round numbers, which repeat after --append.
         runs = collections.Counter(tuple(map(row.get, ('side', 'detects', 'dlm', 'load')))
                                    for row in rows)
@@ -424,7 +424,7 @@ def make_benchmark(name, summary, measure, make_table, chart=None):
             f'Measured by ``make bench PARTS={name}`` in {rounds} '
             f'{"rounds" if rounds != "1" else "round"}, with kernel {rows[0]["kernel"]} in '
             f'single-CPU QEMU guests. The host had {rows[0]["host_cpus"]} CPUs and a load '
-            f'average of {min(loads):.1f} to {max(loads):.1f}.', 80, break_on_hyphens=False)
+            f'average of {load}.', 80, break_on_hyphens=False)
         return f'{summary}:\n\n{method}\n\n{make_table(rows)}'
     return name, results.Part(summary, measure, report, chart)
 

@@ -212,8 +212,7 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
 /*
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
  * that now has the removed node's address does not mistake the notice for cluster traffic.
- */
-/*
+ *
  * To prevent traffic amplification, a notice is padded so that it is longer than the HELLO that the
  * removed node sends in reply.
  */

@@ -152,7 +152,7 @@ def received_messages(member, since):
     """Return a member's received messages, keyed by their number in the group's order."""
     lines = member.find('^message', since)
     messages = dict(re.match(r'message (\d+) (.*)', line).groups() for line in lines)
-    assert len(messages) == len(lines), 'a number was used twice'
+    assert len(messages) == len(lines), 'a sequence number was used twice'
     return {int(number): text for number, text in messages.items()}
 
 

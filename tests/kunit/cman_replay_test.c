@@ -144,7 +144,6 @@ static void late_probe_reply_does_not_allow_older_join_test(struct kunit *test)
 			check_replay(&r, INCARNATION, 3, CMAN_MSG_JOIN, now, now + 3));
 }
 
-/* A delayed REFUSED is dropped. Otherwise, it would abort a join that has since been admitted. */
 /* An attacker forwards each probe reply over a link that is faster than that of the heartbeats. */
 static void timely_probe_reply_does_not_supersede_a_heartbeat_test(struct kunit *test)
 {
@@ -156,6 +155,7 @@ static void timely_probe_reply_does_not_supersede_a_heartbeat_test(struct kunit 
 			CMAN_REPLAY_ACCEPT);
 }
 
+/* A delayed REFUSED is dropped. Otherwise, it would abort a join that has since been admitted. */
 static void delayed_refusal_is_dropped_test(struct kunit *test)
 {
 	struct cman_replay r = { };

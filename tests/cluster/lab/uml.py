@@ -54,8 +54,8 @@ class UmlHost(Host):
         environment |= zip(('LAB_WIRE', 'LAB_WIRE2'), (str(wire.fileno()) for wire in wires))
         if disk:
             environment |= {'LAB_NBD': str(disk.fileno()), 'LAB_DISK': str(lab.disk.path)}
-        # The disk driver retries a delayed write only in virtual time or with several CPUs; see
-        # uml_preload.c.
+        # With LAB_HOLD, uml_preload.c returns EAGAIN for writes that the disk server is holding.
+        # The ubd driver retries such a write only in virtual time or with several CPUs.
         if disk and (lab.mode == 'virtual' or lab.needs.cpus > 1):
             environment['LAB_HOLD'] = str(lab.disk.hold_file_path(self.nodeid))
 

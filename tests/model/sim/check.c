@@ -499,8 +499,8 @@ void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 b
 
 	for (view = sim->views; view; view = view->next) {
 		/*
-		 * True if @view belongs to an older cluster and omits this node, and a member of
-		 * @view started to write after this write was issued.
+		 * A view of an older cluster also forbids the write if the view omits @inc's node
+		 * and one of its members started to write while the write was in flight.
 		 */
 		bool older = view->uuid < inc->uuid &&
 			     view->started_at > begun &&

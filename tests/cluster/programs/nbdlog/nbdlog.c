@@ -92,7 +92,7 @@ static void *nbdlog_open(int readonly)
 	if (!client)
 		return NULL;
 	client->guest = guest;
-	if (store_open(guest, &client->conn)) {
+	if (store_open_connection(guest, &client->conn)) {
 		nbdkit_error("%s: the log cannot be written", log_path);
 		free(client);
 		return NULL;
@@ -105,7 +105,7 @@ static void nbdlog_close(void *handle)
 {
 	struct client *client = handle;
 
-	store_close(client->guest, client->conn);
+	store_close_connection(client->guest, client->conn);
 	free(client);
 }
 

@@ -141,7 +141,7 @@ uint64_t store_size(void)
 	return disk_size;
 }
 
-int store_open(uint32_t guest, uint32_t *conn)
+int store_open_connection(uint32_t guest, uint32_t *conn)
 {
 	struct request req = { .guest = guest };
 	int err = 0;
@@ -157,7 +157,7 @@ int store_open(uint32_t guest, uint32_t *conn)
 	return err;
 }
 
-void store_close(uint32_t guest, uint32_t conn)
+void store_close_connection(uint32_t guest, uint32_t conn)
 {
 	struct request req = { .guest = guest, .conn = conn };
 

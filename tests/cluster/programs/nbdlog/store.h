@@ -28,8 +28,8 @@ struct request {
 int store_create(const char *disk, uint64_t size, const char *log);
 uint64_t store_size(void);
 
-int store_open(uint32_t guest, uint32_t *conn);
-void store_close(uint32_t guest, uint32_t conn);
+int store_open_connection(uint32_t guest, uint32_t *conn);
+void store_close_connection(uint32_t guest, uint32_t conn);
 int store_request(const struct request *req);
 
 /* Control socket commands. Those that append a record return its sequence number, or 0 on error. */
