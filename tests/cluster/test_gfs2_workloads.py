@@ -251,7 +251,8 @@ def wait_for_program_runs(lab, jobs, count):
 
 @pytest.mark.release
 # dbench and stress-ng keep the CPU busy until a deadline, so this test cannot use virtual time.
-@pytest.mark.lab(mode='realtime', software=[add_workload_programs])
+# The initramfs takes 160 MiB, and must fit into memory twice while the kernel unpacks it.
+@pytest.mark.lab(mode='realtime', memory=640, software=[add_workload_programs])
 def test_standard_programs_survive_a_node_failure(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     lab.hosts[1].run(f'cd {MOUNT_POINT} && mkdir 1 2 3 && '
