@@ -127,6 +127,48 @@ def test_check_recommends_the_active_link_mode_of_corosync(lab):
         assert advice not in node.vcsctl('check')[1]
 
 
+def start_cluster_with_routed_link(lab, link):
+    """Start three nodes with writers. Host 4 routes the link, on which each node has a subnet."""
+    link_faults.add_bridges(lab)
+    cluster, router = Cluster(lab, [1, 2, 3]), lab.hosts[4]
+    router.run(f'ip link set br{1 - link} down && cd /proc/sys/net/ipv4 && echo 1 >ip_forward && '
+               f'echo 0 | tee conf/all/send_redirects conf/br{link}/send_redirects')
+    gateway = router.addresses[link]
+    for node in cluster:
+        node.host.run(f'ip address flush dev br{link} && '
+                      f'ip address add {node.host.addresses[link]}/32 dev br{link} && '
+                      f'ip route add {gateway} dev br{link} && '
+                      f'ip route add {gateway.removesuffix("4")}0/24 via {gateway}')
+    cluster.form()
+    return mount_and_write(cluster)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4)
+def test_dlm_fails_over_to_a_routed_link(lab):
+    filesystem = start_cluster_with_routed_link(lab, 1)
+    # While the router lacks the host routes, light packet loss must not move the traffic.
+    since = lab.cursor()
+    with link_faults.lose_frames(lab, link_faults.pairs_with_node(lab, 2), 0, 0.01):
+        lab.sleep(FAULT_SECONDS)
+    assert not lab.events.find('has moved', source='dlmd', since=since)
+
+    for node in filesystem.cluster:
+        lab.hosts[4].run('exec ip route add {}/32 via {}'.format(*node.host.addresses))
+    assert lab.meets_time_limit(measure_stall(filesystem, link_faults.silent, 2, 0), STALL_LIMIT)
+    assert '10.77.0.2 via 10.88.0.4' in lab.hosts[1].run('exec ip route show table 21064')
+    filesystem.stop_writers()
+    filesystem.verify_synced_writes(1)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4)
+def test_dlm_fails_over_from_a_routed_link_0(lab):
+    filesystem = start_cluster_with_routed_link(lab, 0)
+    assert lab.meets_time_limit(measure_stall(filesystem, link_faults.carrier_loss, 2, 0),
+                                STALL_LIMIT)
+
+
 @pytest.mark.slow
 def test_no_single_link_fault_stalls_gfs2(lab):
     check_link_fault_stalls(start_cluster_and_writers(lab),

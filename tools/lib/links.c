@@ -285,54 +285,76 @@ bool link_is_only_working_link(const struct node_links *peer, unsigned int link)
 	return peer->state[link] == VCS_LINK_UP || peer->state[link] == VCS_LINK_UNSTABLE;
 }
 
-static int parse_route_gateway(struct nl_msg *msg, void *arg)
+static int parse_route(struct nl_msg *msg, void *arg)
 {
-	const struct rtmsg *route = nlmsg_data(nlmsg_hdr(msg));
-	struct nlattr *same_family = nlmsg_find_attr(nlmsg_hdr(msg), sizeof(*route), RTA_GATEWAY);
-	struct nlattr *other_family = nlmsg_find_attr(nlmsg_hdr(msg), sizeof(*route), RTA_VIA);
-	struct link_addr *gateway = arg;
+	const struct rtmsg *header = nlmsg_data(nlmsg_hdr(msg));
+	struct nlattr *attrs[RTA_MAX + 1];
+	struct link_route *route = arg;
 
-	if (same_family) {
-		gateway->family = route->rtm_family;
-		nla_memcpy(&gateway->addr, same_family, link_addr_len(gateway));
-	} else if (other_family) {
-		const struct rtvia *via = nla_data(other_family);
+	if (nlmsg_parse(nlmsg_hdr(msg), sizeof(*header), attrs, RTA_MAX, NULL))
+		return NL_SKIP;
+	if (attrs[RTA_GATEWAY]) {
+		nla_memcpy(&route->next_hop.addr, attrs[RTA_GATEWAY], sizeof(route->next_hop.addr));
+	} else if (attrs[RTA_VIA]) {
+		const struct rtvia *via = nla_data(attrs[RTA_VIA]);
 
-		gateway->family = via->rtvia_family;
-		memcpy(&gateway->addr, via->rtvia_addr, link_addr_len(gateway));
+		route->next_hop = (struct link_addr){ .family = via->rtvia_family };
+		memcpy(&route->next_hop.addr, via->rtvia_addr, link_addr_len(&route->next_hop));
 	}
+	route->ifindex = attrs[RTA_OIF] ? nla_get_u32(attrs[RTA_OIF]) : 0;
+	route->table = attrs[RTA_TABLE] ? nla_get_u32(attrs[RTA_TABLE]) : 0;
 	return NL_OK;
 }
 
-/* Like "ip route get ADDR ipproto tcp". Returns an unused address if there is no gateway. */
-static struct link_addr find_tcp_gateway(const struct link_addr *addr)
+struct link_route link_route_lookup(const struct link_addr *from, const struct link_addr *to,
+				    uint8_t protocol)
 {
-	struct rtmsg route = { .rtm_family = addr->family, .rtm_dst_len = 8 * link_addr_len(addr) };
+	struct rtmsg header = {
+		.rtm_family = to->family,
+		.rtm_dst_len = 8 * link_addr_len(to),
+		.rtm_src_len = from ? 8 * link_addr_len(from) : 0,
+		/* Without this flag, IPv4 reports the main table for every route. */
+		.rtm_flags = to->family == AF_INET ? RTM_F_LOOKUP_TABLE : 0,
+	};
 	struct nl_msg *msg = nlmsg_alloc_simple(RTM_GETROUTE, 0);
 	struct nl_sock *socket = nl_socket_alloc();
-	struct link_addr gateway = {};
+	struct link_route route = { .next_hop = *to };
 
 	if (msg && socket && !nl_connect(socket, NETLINK_ROUTE) &&
-	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, parse_route_gateway,
-				 &gateway) &&
-	    !nlmsg_append(msg, &route, sizeof(route), NLMSG_ALIGNTO) &&
-	    !nla_put(msg, RTA_DST, link_addr_len(addr), &addr->addr) &&
-	    !nla_put_u8(msg, RTA_IP_PROTO, IPPROTO_TCP) && nl_send_auto(socket, msg) >= 0)
+	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, parse_route, &route) &&
+	    !nlmsg_append(msg, &header, sizeof(header), NLMSG_ALIGNTO) &&
+	    !nla_put(msg, RTA_DST, link_addr_len(to), &to->addr) &&
+	    !(from && nla_put(msg, RTA_SRC, link_addr_len(from), &from->addr)) &&
+	    !nla_put_u8(msg, RTA_IP_PROTO, protocol) && nl_send_auto(socket, msg) >= 0)
 		nl_recvmsgs_default(socket);
 	nl_socket_free(socket);
 	nlmsg_free(msg);
-	return gateway;
+	return route;
 }
 
-unsigned int link_used_by_dlm(const struct node_links *peer)
+bool link_route_leaves_from(const struct link_route *route, const struct link_addr *local)
 {
-	struct link_addr gateway;
+	struct link_interface interface;
 
-	if (!peer->addr[0].family)
+	return link_interface_find(&interface, local) &&
+	       if_nametoindex(interface.name) == route->ifindex;
+}
+
+unsigned int link_used_by_dlm(const struct link_addr *self, const struct link_addr *peer)
+{
+	struct link_route route;
+
+	if (!peer[0].family)
 		return 0;
-	gateway = find_tcp_gateway(&peer->addr[0]);
-	for (unsigned int link = 1; link < VCS_LINKS_MAX && gateway.family; link++)
-		if (link_addr_equal(&gateway, &peer->addr[link]))
+	route = link_route_lookup(NULL, &peer[0], IPPROTO_TCP);
+	if (route.table != FAILOVER_TABLE)
+		return 0;
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
+		if (link_addr_equal(&route.next_hop, &peer[link]))
+			return link;
+	/* The next hop is a router, so only the interface identifies the link. */
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
+		if (link_route_leaves_from(&route, &self[link]))
 			return link;
 	return 0;
 }

@@ -99,9 +99,10 @@ static bool peer_take_log_allowance(struct peer *peer)
 static int peer_apply_route(const struct peer *peer)
 {
 	const struct link_addr *addr = peer->links.addr;
+	unsigned int link = peer->choice.link;
 
-	if (peer->choice.link)
-		return failover_route_set(&addr[0], &addr[peer->choice.link]);
+	if (link)
+		return failover_route_set(&addr[0], &local.addr[link], &addr[link]);
 	failover_route_clear(&addr[0]);
 	return 0;
 }
@@ -182,13 +183,29 @@ static struct node_links links_shared_with_peer(const struct node_links *self,
 	return shared;
 }
 
-static void peer_set_links(struct peer *peer, const struct node_links *links)
+/* Returns a bitmap of the backup links on which a router is between @self and @node. */
+static unsigned int find_routed_links(const struct node_links *self, const struct node_links *node)
+{
+	struct link_interface interface;
+	unsigned int routed = 0;
+
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
+		if (node->addr[link].family && link_interface_find(&interface, &self->addr[link]) &&
+		    !link_subnet_contains(&interface, &node->addr[link]))
+			routed |= 1U << link;
+	return routed;
+}
+
+static void peer_set_links(struct peer *peer, const struct node_links *self,
+			   const struct node_links *links)
 {
 	peer->is_applied = false;
 	/* Retry the links whose route the kernel rejected: the interface may be up again. */
 	peer->unroutable = 0;
-	if (memcmp(&peer->links, links, sizeof(*links)))
-		*peer = (struct peer){ .links = *links };
+	if (!memcmp(&peer->links, links, sizeof(*links)))
+		return;
+	*peer = (struct peer){ .links = *links };
+	peer->choice.unverified = find_routed_links(self, links);
 }
 
 /* Clear the route to @addr, unless @addr belongs to a peer that still has several links. */
@@ -250,7 +267,7 @@ static void apply_config(void)
 		const struct node_links *node = i < config.nr ? &config.nodes[i] : NULL;
 		struct node_links links = links_shared_with_peer(self, node);
 
-		peer_set_links(&peers[i], &links);
+		peer_set_links(&peers[i], self, &links);
 		if (links.nodeid)
 			needed = self;
 	}

@@ -25,6 +25,7 @@ static void switch_link(struct failover_choice *choice, unsigned int link)
 
 void failover_choose_link(struct failover_choice *choice, unsigned int replied)
 {
+	unsigned int verified = replied & (~choice->unverified | 1U << choice->link);
 	unsigned int best;
 
 	/*
@@ -33,8 +34,12 @@ void failover_choose_link(struct failover_choice *choice, unsigned int replied)
 	 */
 	if (!replied)
 		return;
-	best = best_link(choice, replied);
-	if (replied & 1U << choice->link) {
+	choice->unverified_rounds = verified ? 0 : choice->unverified_rounds + 1;
+	best = best_link(choice, verified ?: replied);
+	if (!verified) {
+		if (choice->unverified_rounds >= LAST_RESORT_ROUNDS)
+			switch_link(choice, best);
+	} else if (replied & 1U << choice->link) {
 		if (best < choice->link && !choice->penalty[best] &&
 		    !(choice->rejected & 1U << best))
 			switch_link(choice, best);
@@ -55,8 +60,8 @@ static unsigned int alternative_links(const struct failover_choice *choice, unsi
 {
 	unsigned int others = replied & ~(1U << choice->link);
 
-	/* Links that have failed a TCP test are candidates only while the DLM is stalled. */
-	return choice->is_stalled ? others : others & ~choice->rejected;
+	/* Links that may not carry TCP are candidates only while the DLM is stalled. */
+	return choice->is_stalled ? others : others & ~choice->rejected & ~choice->unverified;
 }
 
 bool failover_count_down_to_tcp_test(struct failover_choice *choice, unsigned int replied)
@@ -112,8 +117,10 @@ bool failover_record_tcp_test(struct failover_choice *choice, unsigned int repli
 		return false;
 	}
 	choice->is_stalled = false;
-	if (passed)
+	if (passed) {
+		choice->unverified &= ~(1U << choice->link);
 		return false;
+	}
 	reject_link(choice, others);
 	return true;
 }

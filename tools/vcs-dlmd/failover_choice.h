@@ -13,6 +13,10 @@
  * after each link switch, and whenever the DLM's connection to the peer is stalled. The traffic
  * moves to another link if two consecutive tests fail.
  *
+ * A router may pass the probes but lack the routes for the DLM's packets. Until a routed link has
+ * passed a TCP test, it is a last resort, so that light packet loss elsewhere does not select it.
+ * Links that have failed a test are not treated like this, because packet loss can fail a test too.
+ *
  * A host that has taken over the peer's address on a link passes all these tests. So the traffic
  * also moves if the peer reports in a group message that it cannot reach this node.
  */
@@ -29,6 +33,8 @@
  */
 #define FAILOVER_ROUND_MS	25
 #define FAILBACK_ROUNDS		(60000 / FAILOVER_ROUND_MS)
+/* Shorter than TCP's minimum retransmission timeout, but too long for light packet loss. */
+#define LAST_RESORT_ROUNDS	(150 / FAILOVER_ROUND_MS)
 /* Rounds to wait after a link switch before testing TCP, so that the peer has switched too. */
 #define TCP_TEST_ROUNDS		(500 / FAILOVER_ROUND_MS)
 /* Rounds to wait before repeating a failed test, in case the peer was only paused. */
@@ -39,6 +45,10 @@ struct failover_choice {
 	unsigned int link;
 	/* Bitmap of the links, other than @link, that failed the TCP test when last used. */
 	unsigned int rejected;
+	/* Bitmap of the routed links that have not passed a TCP test. The caller initializes it. */
+	unsigned int unverified;
+	/* Consecutive rounds in which neither @link nor a verified link has replied. */
+	unsigned int unverified_rounds;
 	/*
 	 * For each link, the number of ping replies that are still needed before the link counts as
 	 * reliable. A lost probe resets the number to FAILBACK_ROUNDS.

@@ -7,6 +7,9 @@
  *	ip rule add priority 21064 to PEER0 ipproto tcp lookup 21064
  *	ip address add SELF0 dev lo scope host label lo:vcs
  *
+ * If a router is in between, the route uses that router in place of PEER1. The router must then
+ * forward the packets for PEER0 to PEER1.
+ *
  * The rule selects only TCP, so that heartbeats and pings keep testing link 0. Adding the rule also
  * makes the kernel discard the routes that established connections have cached.
  */
@@ -23,13 +26,10 @@
 #include <unistd.h>
 #include "lib/file.h"
 #include "lib/log.h"
-#include "lib/tcp_probe.h"
 #include "failover_route.h"
 #include "sysfs.h"
 
-/* The table ID and rule priority are the DLM's port number, to make them easy to recognize. */
-#define TABLE		REACH_PORT
-#define RULE_PRIORITY	REACH_PORT
+#define RULE_PRIORITY	FAILOVER_TABLE
 #define LOOPBACK_INDEX	1
 
 #define RP_FILTER_DIR		"/proc/sys/net/ipv4/conf"
@@ -97,22 +97,27 @@ static void put_gateway_attr(struct nl_msg *msg, int family, const struct link_a
 }
 
 static int change_route(int type, int flags, const struct link_addr *peer,
-			const struct link_addr *via)
+			const struct link_route *via)
 {
 	struct rtmsg route = {
 		.rtm_family = peer->family,
 		.rtm_dst_len = 8 * link_addr_len(peer),
 		.rtm_protocol = RTPROT_STATIC,
 		.rtm_type = RTN_UNICAST,
+		/* A router need not have an address in the subnet of the interface. */
+		.rtm_flags = via && via->ifindex ? RTNH_F_ONLINK : 0,
 	};
 	struct nl_msg *msg = rtnl_msg_new(type, flags, &route, sizeof(route));
 
 	if (!msg)
 		return -ENOMEM;
-	nla_put_u32(msg, RTA_TABLE, TABLE);
+	nla_put_u32(msg, RTA_TABLE, FAILOVER_TABLE);
 	put_addr_attr(msg, RTA_DST, peer);
-	if (via)
-		put_gateway_attr(msg, peer->family, via);
+	if (via) {
+		put_gateway_attr(msg, peer->family, &via->next_hop);
+		/* An IPv6 router usually has a link-local address, which needs an interface. */
+		nla_put_u32(msg, RTA_OIF, via->ifindex);
+	}
 	return rtnl_msg_send(msg);
 }
 
@@ -128,15 +133,34 @@ static int change_rule(int type, int flags, const struct link_addr *peer)
 	if (!msg)
 		return -ENOMEM;
 	nla_put_u32(msg, FRA_PRIORITY, RULE_PRIORITY);
-	nla_put_u32(msg, FRA_TABLE, TABLE);
+	nla_put_u32(msg, FRA_TABLE, FAILOVER_TABLE);
 	nla_put_u8(msg, FRA_IP_PROTO, IPPROTO_TCP);
 	put_addr_attr(msg, FRA_DST, peer);
 	return rtnl_msg_send(msg);
 }
 
-int failover_route_set(const struct link_addr *peer, const struct link_addr *via)
+static int replace_route(const struct link_addr *peer, const struct link_addr *local,
+			 const struct link_addr *via)
 {
-	int ret = change_route(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, peer, via) ?:
+	struct link_route route = { .next_hop = *via };
+	int ret = change_route(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, peer, &route);
+
+	if (!ret)
+		return 0;
+	/*
+	 * The kernel refuses a gateway behind a router, so use the router that the pings take. But
+	 * keep the DLM off other networks, to which a default route may lead.
+	 */
+	route = link_route_lookup(local, via, IPPROTO_UDP);
+	if (!link_route_leaves_from(&route, local))
+		return ret;
+	return change_route(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, peer, &route);
+}
+
+int failover_route_set(const struct link_addr *peer, const struct link_addr *local,
+		       const struct link_addr *via)
+{
+	int ret = replace_route(peer, local, via) ?:
 		  change_rule(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, peer);
 
 	return ret == -EEXIST ? 0 : ret;
@@ -156,7 +180,7 @@ static int parse_failover_rule(struct nl_msg *msg, void *arg)
 	struct nlattr *dst = nlmsg_find_attr(nlmsg_hdr(msg), sizeof(*rule), FRA_DST);
 	struct link_addr peer = { .family = rule->family };
 
-	if (table && nla_get_u32(table) == TABLE && dst) {
+	if (table && nla_get_u32(table) == FAILOVER_TABLE && dst) {
 		nla_memcpy(&peer.addr, dst, sizeof(peer.addr));
 		(*fn)(&peer);
 	}
@@ -175,17 +199,17 @@ void failover_walk_routed_peers(void (*fn)(const struct link_addr *peer))
 	nl_socket_free(socket);
 }
 
-static int send_neighbour_request(int type, const char *interface, const struct link_addr *addr)
+static int send_neighbour_request(int type, const struct link_route *route)
 {
 	struct ndmsg neighbour = {
-		.ndm_family = addr->family,
-		.ndm_ifindex = if_nametoindex(interface),
+		.ndm_family = route->next_hop.family,
+		.ndm_ifindex = route->ifindex,
 	};
 	struct nl_msg *msg = rtnl_msg_new(type, 0, &neighbour, sizeof(neighbour));
 
 	if (!msg)
 		return -ENOMEM;
-	put_addr_attr(msg, NDA_DST, addr);
+	put_addr_attr(msg, NDA_DST, &route->next_hop);
 	return rtnl_msg_send(msg);
 }
 
@@ -196,11 +220,10 @@ static int send_neighbour_request(int type, const char *interface, const struct 
  */
 void failover_drop_queued_packets(const struct link_addr *local, const struct link_addr *peer)
 {
-	struct link_interface interface;
+	struct link_route route = link_route_lookup(local, peer, IPPROTO_UDP);
 
-	if (link_interface_find(&interface, local) &&
-	    send_neighbour_request(RTM_GETNEIGH, interface.name, peer) == NUD_INCOMPLETE)
-		send_neighbour_request(RTM_DELNEIGH, interface.name, peer);
+	if (route.ifindex && send_neighbour_request(RTM_GETNEIGH, &route) == NUD_INCOMPLETE)
+		send_neighbour_request(RTM_DELNEIGH, &route);
 }
 
 /*

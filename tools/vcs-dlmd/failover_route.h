@@ -8,15 +8,16 @@
 
 #include "lib/links.h"
 
-/* Send TCP packets for the address @peer to @via instead. Returns 0 or a negative errno. */
-int failover_route_set(const struct link_addr *peer, const struct link_addr *via);
+/*
+ * Send TCP packets for @peer over the link on which this host has the address @local and the peer
+ * has the address @via. Returns 0 or a negative errno.
+ */
+int failover_route_set(const struct link_addr *peer, const struct link_addr *local,
+		       const struct link_addr *via);
 void failover_route_clear(const struct link_addr *peer);
 /* Call @fn with the address of each peer that has a route. @fn may clear that route. */
 void failover_walk_routed_peers(void (*fn)(const struct link_addr *peer));
-/*
- * Discard the packets that wait for ARP or neighbour discovery to resolve @peer, on the interface
- * that has the address @local.
- */
+/* Discard the packets that wait for the resolution of the next hop from @local to @peer. */
 void failover_drop_queued_packets(const struct link_addr *local, const struct link_addr *peer);
 
 /* Add @addr to the loopback interface, so that the DLM's connections survive "ifdown". */

@@ -19,6 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "vcs-dlmd/failover_ping.h"
+#include "vcs-dlmd/failover_route.h"
 #include "vcs-dlmd/port_filter.h"
 #include "vcs-dlmd/tcp_conn.h"
 #include "vcs-dlmd/link_monitor.h"
@@ -180,6 +181,60 @@ static void test_probe_uses_mtu_of_failover_route(void **state)
 	run_in_ns(local_ns, "ip rule del pref 5 && ip route flush table 5");
 	run_in_ns(local_ns, "ip route del " PEER " && ip link set va mtu 1500");
 	assert_int_equal(reach, REACH_SMALL);
+}
+
+/* Both links of the peer are behind one router, which has a link-local address. */
+static void test_failover_route_leads_to_an_ipv6_router(void **state)
+{
+	static const char *const link0[] = { "10.8.0.2", "fd08::2" };
+	struct link_addr self[VCS_LINKS_MAX] = {}, peer[VCS_LINKS_MAX] = {};
+
+	run_in_ns(local_ns, "ip route add 10.8.0.0/24 via inet6 fe80::9 dev va");
+	run_in_ns(local_ns, "ip route add fd00::/12 via fe80::9 dev va");
+	assert_true(link_addr_parse(&self[2], LOCAL6) && link_addr_parse(&peer[2], "fd07::2"));
+	for (size_t i = 0; i < sizeof(link0) / sizeof(*link0); i++) {
+		assert_true(link_addr_parse(&peer[0], link0[i]));
+		assert_int_equal(link_used_by_dlm(self, peer), 0);
+		assert_int_equal(failover_route_set(&peer[0], &self[2], &peer[2]), 0);
+		assert_int_equal(link_used_by_dlm(self, peer), 2);
+		failover_route_clear(&peer[0]);
+	}
+	run_in_ns(local_ns, "ip route del 10.8.0.0/24 && ip route del fd00::/12");
+}
+
+/* The main table leads to another network. Only a source rule leads to the link's own router. */
+static void test_failover_route_stays_on_the_interface_of_the_link(void **state)
+{
+	struct link_addr peer, local, via;
+
+	assert_true(link_addr_parse(&peer, "10.8.0.2") && link_addr_parse(&local, LOCAL) &&
+		    link_addr_parse(&via, "10.7.0.2"));
+	run_in_ns(local_ns, "ip link add other up type veth");
+	run_in_ns(local_ns, "ip address add 10.6.0.1/24 dev other");
+	run_in_ns(local_ns, "ip route add 10.7.0.0/24 via 10.6.0.9");
+	assert_int_equal(failover_route_set(&peer, &local, &via), -ENETUNREACH);
+
+	run_in_ns(local_ns, "ip route add 10.7.0.0/24 via 10.5.0.9 dev va onlink table 5");
+	run_in_ns(local_ns, "ip rule add pref 5 from " LOCAL " lookup 5");
+	assert_int_equal(failover_route_set(&peer, &local, &via), 0);
+	run_in_ns(local_ns, "ip route show table 21064 | grep -q 'via 10.5.0.9 dev va'");
+	failover_route_clear(&peer);
+	run_in_ns(local_ns, "ip rule del pref 5 && ip route flush table 5 && ip link del other");
+}
+
+static void test_packets_that_wait_for_a_router_are_dropped(void **state)
+{
+	struct sockaddr_storage to = make_addr("10.7.0.2", 9);
+	int fd = socket(AF_INET, SOCK_DGRAM, 0);
+	struct link_addr local, peer;
+
+	assert_true(link_addr_parse(&local, LOCAL) && link_addr_parse(&peer, "10.7.0.2"));
+	run_in_ns(local_ns, "ip route add 10.7.0.0/24 via 10.9.0.9");
+	assert_int_equal(sendto(fd, "", 1, 0, (struct sockaddr *)&to, sizeof(to)), 1);
+	failover_drop_queued_packets(&local, &peer);
+	run_in_ns(local_ns, "! ip neighbour show 10.9.0.9 | grep -q INCOMPLETE");
+	run_in_ns(local_ns, "ip route del 10.7.0.0/24");
+	close(fd);
 }
 
 /* A peer with a smaller MTU advertises that limit, and the probe must not exceed it. */
@@ -749,6 +804,9 @@ int main(void)
 		cmocka_unit_test_teardown(test_dropped_replies_are_detected, stop_listening),
 		cmocka_unit_test_teardown(test_path_mtu_fault_is_detected, stop_listening),
 		cmocka_unit_test_teardown(test_probe_uses_mtu_of_failover_route, stop_listening),
+		cmocka_unit_test(test_failover_route_leads_to_an_ipv6_router),
+		cmocka_unit_test(test_failover_route_stays_on_the_interface_of_the_link),
+		cmocka_unit_test(test_packets_that_wait_for_a_router_are_dropped),
 		cmocka_unit_test_teardown(test_smaller_peer_mtu_is_respected, stop_listening),
 		cmocka_unit_test_teardown(test_peers_are_probed_in_parallel, stop_listening),
 		cmocka_unit_test(test_probe_fails_if_local_address_is_missing),

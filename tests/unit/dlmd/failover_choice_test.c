@@ -158,6 +158,24 @@ static void test_missed_round_does_not_cancel_a_tcp_retest(void **state)
 	assert_int_equal(choice.link, 1);
 }
 
+static void test_unverified_link_is_a_last_resort(void **state)
+{
+	struct failover_choice choice = { .unverified = LINK1 };
+
+	assert_int_equal(run_probe_rounds(&choice, LINK1 | LINK2, 1), 2);
+
+	choice = (struct failover_choice){ .unverified = LINK1 };
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(run_probe_rounds(&choice, LINK1, LAST_RESORT_ROUNDS - 1), 0);
+		assert_int_equal(run_probe_rounds(&choice, BOTH, 1), 0);
+	}
+	assert_int_equal(run_probe_rounds(&choice, LINK1, LAST_RESORT_ROUNDS), 1);
+	/* After the link has passed a TCP test, one lost probe is enough. */
+	run_tcp_rounds(&choice, BOTH, 2 * FAILBACK_ROUNDS);
+	assert_int_equal(choice.link, 0);
+	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 1);
+}
+
 static void test_stall_is_forgotten_while_no_other_link_replies(void **state)
 {
 	struct failover_choice choice = { 0 };
@@ -225,6 +243,7 @@ int main(void)
 		cmocka_unit_test(test_no_failback_to_a_link_that_blocks_tcp),
 		cmocka_unit_test(test_tcp_is_tested_once_after_a_link_switch),
 		cmocka_unit_test(test_missed_round_does_not_cancel_a_tcp_retest),
+		cmocka_unit_test(test_unverified_link_is_a_last_resort),
 		cmocka_unit_test(test_stall_is_forgotten_while_no_other_link_replies),
 		cmocka_unit_test(test_one_failed_tcp_test_does_not_switch_links),
 		cmocka_unit_test(test_blocked_links_are_retried_only_while_the_dlm_is_stalled),

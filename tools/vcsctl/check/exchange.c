@@ -165,15 +165,19 @@ int digest_exchange_query(struct digest_exchange *exchange)
 unsigned int find_needed_links(struct vcs_client *client, const char *cluster)
 {
 	struct cluster_links links = {};
+	const struct node_links *self;
 	unsigned int needed = 0;
 
 	if (!cluster_links_update(&links, client, cluster))
+		return 0;
+	self = cluster_links_find(&links, links.local_nodeid);
+	if (!self)
 		return 0;
 	for (const struct node_links *peer = links.nodes; peer < links.nodes + links.nr; peer++) {
 		/* The failover route to a failed peer stays in place until that peer returns. */
 		if (!peer_is_sending_heartbeats(peer))
 			continue;
-		needed |= 1U << link_used_by_dlm(peer);
+		needed |= 1U << link_used_by_dlm(self->addr, peer->addr);
 		for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 			needed |= link_is_only_working_link(peer, link) << link;
 	}

@@ -43,8 +43,8 @@ static void check_bond_failover_time(struct check *check)
 
 /*
  * To fail over, vcs-dlmd routes the DLM's packets through a gateway, which is the peer's address on
- * another link. That address must therefore be in the local subnet, and an IPv6 route cannot have
- * an IPv4 gateway.
+ * another link, or the router on the way to that address. An IPv6 route cannot have an IPv4
+ * gateway, and a router needs routes that this host cannot inspect.
  */
 static void check_dlm_can_fail_over(struct check *check, unsigned int link,
 				    const struct link_interface *interface)
@@ -65,8 +65,8 @@ static void check_dlm_can_fail_over(struct check *check, unsigned int link,
 			append_node_label(check, routed, node->nodeid);
 	if (*routed)
 		check_report(check, CHECK_WARN, "links",
-			     "the DLM cannot fail over to link %u for %s, because the addresses are on different subnets; put all nodes of that link into one subnet",
-			     link, routed);
+			     "link %u to %s crosses a router, so the DLM can fail over only if the routers forward each node's link 0 address to its link %u address. This cannot be checked; see \"Routed links\" in the manual",
+			     link, routed, link);
 }
 
 static void check_local_interfaces(struct check *check)
@@ -142,13 +142,11 @@ static int link_mtu(const struct check *check, unsigned int link)
 static void check_dlm_uses_link_0(struct check *check, uint32_t nodeid)
 {
 	const struct conf_node *node = conf_node(check->conf, nodeid);
-	struct node_links peer = {};
 	unsigned int link;
 
 	if (!node)
 		return;
-	memcpy(peer.addr, node->links, sizeof(peer.addr));
-	link = link_used_by_dlm(&peer);
+	link = link_used_by_dlm(check->self->links, node->links);
 	if (link)
 		check_report(check, CHECK_WARN, node_label_for_report(check, nodeid),
 			     "the DLM's traffic has failed over to link %u. If link 0 has been up for over a minute, open TCP port %d on it and run \"systemctl reload vcs-dlmd@%s\"",
