@@ -50,6 +50,22 @@ def test_reload_does_not_disturb_writes_mounts_or_recovery(lab):
     cluster.leave(1, 2)
 
 
+@pytest.mark.slow
+def test_reload_is_acknowledged_although_a_cluster_event_is_pending(lab):
+    """The old daemon must report that it is ready, because a hung disk could delay the handover."""
+    cluster = Cluster(lab)
+    cluster.mkfs()
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    node, since = cluster[1], lab.cursor()
+    node.dlmd.kill(signal.SIGSTOP)
+    node.mount()
+    node.wait_event('listener', since)
+    node.dlmd.kill(signal.SIGHUP)
+    node.dlmd.kill(signal.SIGCONT)
+    gfs2.wait_dlmd_reloaded(node, since)
+
+
 def test_node_reboots_if_the_daemon_is_killed(lab):
     """The node must reboot, because its lock state was lost with the killed vcs-dlmd."""
     cluster, host = Cluster(lab), lab.hosts[3]

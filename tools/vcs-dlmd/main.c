@@ -238,7 +238,7 @@ static void main_loop(int signals)
 		if (fds[FD_CLUSTER].revents)
 			process_cluster_events();
 		/* Retry adding the node addresses, which can fail for lack of kernel memory. */
-		else if (!ready)
+		if (!ready)
 			sync_node_addresses();
 		if (fds[FD_UEVENTS].revents)
 			process_uevents(kernel.uevents);
