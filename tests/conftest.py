@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Tiers, seeds and totals for all tests; see Documentation/internals/testing.rst."""
 
+import argparse
 import collections
 import os
 import random
+import re
 import shlex
 
 import pytest
@@ -20,10 +22,21 @@ VARIANTS = {'provider', 'mode', 'kernel', 'seed', 'variant'}
 
 FIXED_SEED = 1
 
+Part = collections.namedtuple('Part', 'number total')
+
+
+def parse_part(text):
+    match = re.fullmatch(r'(\d+)/(\d+)', text)
+    if not match or not 1 <= int(match[1]) <= int(match[2]):
+        raise argparse.ArgumentTypeError(f'"{text}" is not K/N with K between 1 and N, such as 2/4')
+    return Part(int(match[1]), int(match[2]))
+
 
 def pytest_addoption(parser):
     parser.addoption('--tier', choices=TIERS,
                      help='run the tests of this tier (default: all selected)')
+    parser.addoption('--part', type=parse_part, metavar='K/N',
+                     help='divide the cluster tests into N parts, and run only part K')
     parser.addoption('--seed', type=int,
                      help='use this in place of a fresh seed (or set SEED)')
     parser.addoption('--variant', help='run cluster tests on another kernel or machine: '
@@ -53,7 +66,10 @@ def pytest_configure_node(node):
 
 
 def pytest_report_header(config):
-    return f'fresh seed: {config.option.seed}'
+    lines = [f'fresh seed: {config.option.seed}']
+    if part := config.option.part:
+        lines.append(f'cluster tests: only part {part.number} of {part.total}')
+    return lines
 
 
 def tier_of(item):

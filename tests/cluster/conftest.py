@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import traceback
+import zlib
 
 import pytest
 
@@ -185,14 +186,21 @@ def pytest_generate_tests(metafunc):
     metafunc.parametrize('variant', parameters)
 
 
+def is_in_part(item, part):
+    """Hash the test's name, so that adding or selecting other tests does not change its part."""
+    return zlib.crc32(item.name.encode()) % part.total == part.number - 1
+
+
 def is_selected_by_command_line(item, config):
-    """Return whether the command line selects this test's provider and variant.
+    """Return whether the command line selects this test's part, provider and variant.
 
     Unless a tier is selected, a variant runs only with --variant or if its test ID is given.
     """
     variant = item.callspec.params.get('variant') if hasattr(item, 'callspec') else None
     if not isinstance(variant, Configuration):
         return True
+    if config.option.part and not is_in_part(item, config.option.part):
+        return False
     if config.option.provider not in (None, variant.provider):
         return False
     if config.option.variant:
