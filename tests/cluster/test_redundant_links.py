@@ -127,18 +127,28 @@ def test_check_recommends_the_active_link_mode_of_corosync(lab):
         assert advice not in node.vcsctl('check')[1]
 
 
+def route_link_through_host_4(host, link):
+    """Give the host a subnet of its own on this link."""
+    gateway = host.lab.hosts[4].addresses[link]
+    host.run(f'ip address flush dev br{link} && '
+             f'ip address add {host.addresses[link]}/32 dev br{link} && '
+             f'ip route add {gateway} dev br{link} && '
+             f'ip route add {gateway.removesuffix("4")}0/24 via {gateway}')
+
+
+def add_host_routes_to_router(filesystem):
+    for node in filesystem.cluster:
+        filesystem.lab.hosts[4].run('exec ip route add {}/32 via {}'.format(*node.host.addresses))
+
+
 def start_cluster_with_routed_link(lab, link):
     """Start three nodes with writers. Host 4 routes the link, on which each node has a subnet."""
     link_faults.add_bridges(lab)
     cluster, router = Cluster(lab, [1, 2, 3]), lab.hosts[4]
     router.run(f'ip link set br{1 - link} down && cd /proc/sys/net/ipv4 && echo 1 >ip_forward && '
                f'echo 0 | tee conf/all/send_redirects conf/br{link}/send_redirects')
-    gateway = router.addresses[link]
     for node in cluster:
-        node.host.run(f'ip address flush dev br{link} && '
-                      f'ip address add {node.host.addresses[link]}/32 dev br{link} && '
-                      f'ip route add {gateway} dev br{link} && '
-                      f'ip route add {gateway.removesuffix("4")}0/24 via {gateway}')
+        route_link_through_host_4(node.host, link)
     cluster.form()
     return mount_and_write(cluster)
 
@@ -153,12 +163,42 @@ def test_dlm_fails_over_to_a_routed_link(lab):
         lab.sleep(FAULT_SECONDS)
     assert not lab.events.find('has moved', source='dlmd', since=since)
 
-    for node in filesystem.cluster:
-        lab.hosts[4].run('exec ip route add {}/32 via {}'.format(*node.host.addresses))
+    add_host_routes_to_router(filesystem)
     assert lab.meets_time_limit(measure_stall(filesystem, link_faults.silent, 2, 0), STALL_LIMIT)
     assert '10.77.0.2 via 10.88.0.4' in lab.hosts[1].run('exec ip route show table 21064')
     filesystem.stop_writers()
     filesystem.verify_synced_writes(1)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4)
+def test_routed_link_is_a_last_resort_although_its_address_appears_late(lab):
+    node = start_cluster_with_routed_link(lab, 1).cluster[1]
+    node.host.run('exec ip address flush dev br1')
+    gfs2.reload_dlmd(node)
+    since = lab.cursor()
+    lab.sleep(FAULT_SECONDS)
+    route_link_through_host_4(node.host, 1)
+    lab.sleep(FAULT_SECONDS)
+    # Lose two or three pings, which would be enough for a failover to an unrouted link.
+    with link_faults.silent(lab, 1, 0):
+        lab.sleep(0.06)
+    lab.sleep(FAULT_SECONDS)
+    assert not lab.events.find('has moved', source='dlmd', since=since)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4)
+def test_reload_keeps_the_failover_route_to_a_routed_link(lab):
+    filesystem = start_cluster_with_routed_link(lab, 1)
+    add_host_routes_to_router(filesystem)
+    lab.hosts[1].spawn('exec ip monitor route', 'routes')
+    with link_faults.switch_failure(lab, None, 0):
+        lab.wait_for('via 10.88.0.4 .*table 21064', 1, 'routes', count=2)
+        since = lab.cursor()
+        gfs2.reload_dlmd(filesystem.cluster[1])
+        lab.wait_for('has moved from link 0 to link 1', 1, 'dlmd', since, count=2)
+        assert not lab.events.find('Deleted .*table 21064', source='routes', since=since)
 
 
 @pytest.mark.slow

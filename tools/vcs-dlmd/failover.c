@@ -134,7 +134,11 @@ static void peer_update_route(struct peer *peer)
 	if (!usable)
 		return;
 	failover_choose_link(&peer->choice, usable);
-	if (peer->choice.link == old && peer->is_applied)
+	/*
+	 * Do not route to a link that has not replied. After a handover, the choice starts at
+	 * link 0, which may be down, while the previous daemon's route still works.
+	 */
+	if (!(usable & 1U << peer->choice.link) || (peer->choice.link == old && peer->is_applied))
 		return;
 	ret = peer_apply_route(peer);
 	peer->is_applied = !ret;
@@ -183,29 +187,31 @@ static struct node_links links_shared_with_peer(const struct node_links *self,
 	return shared;
 }
 
-/* Returns a bitmap of the backup links on which a router is between @self and @node. */
-static unsigned int find_routed_links(const struct node_links *self, const struct node_links *node)
+/*
+ * Mark the peers that a backup link reaches through a router. This is repeated at every refresh,
+ * because the subnet is unknown while no interface has this node's address on the link.
+ */
+static void mark_routed_peers(unsigned int link)
 {
 	struct link_interface interface;
-	unsigned int routed = 0;
 
-	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
-		if (node->addr[link].family && link_interface_find(&interface, &self->addr[link]) &&
-		    !link_subnet_contains(&interface, &node->addr[link]))
-			routed |= 1U << link;
-	return routed;
+	if (!link_interface_find(&interface, &local.addr[link]))
+		return;
+	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++) {
+		const struct link_addr *addr = &peers[i].links.addr[link];
+
+		if (addr->family && !link_subnet_contains(&interface, addr))
+			peers[i].choice.routed |= 1U << link;
+	}
 }
 
-static void peer_set_links(struct peer *peer, const struct node_links *self,
-			   const struct node_links *links)
+static void peer_set_links(struct peer *peer, const struct node_links *links)
 {
 	peer->is_applied = false;
 	/* Retry the links whose route the kernel rejected: the interface may be up again. */
 	peer->unroutable = 0;
-	if (!memcmp(&peer->links, links, sizeof(*links)))
-		return;
-	*peer = (struct peer){ .links = *links };
-	peer->choice.unverified = find_routed_links(self, links);
+	if (memcmp(&peer->links, links, sizeof(*links)))
+		*peer = (struct peer){ .links = *links };
 }
 
 /* Clear the route to @addr, unless @addr belongs to a peer that still has several links. */
@@ -267,12 +273,14 @@ static void apply_config(void)
 		const struct node_links *node = i < config.nr ? &config.nodes[i] : NULL;
 		struct node_links links = links_shared_with_peer(self, node);
 
-		peer_set_links(&peers[i], self, &links);
+		peer_set_links(&peers[i], &links);
 		if (links.nodeid)
 			needed = self;
 	}
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 		set_local_link_address(needed, link);
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
+		mark_routed_peers(link);
 	/* Walk the kernel's routes, because a previous daemon may have left obsolete ones. */
 	failover_walk_routed_peers(clear_route_if_obsolete);
 	if (self && needed == &none)

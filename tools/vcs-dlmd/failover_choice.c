@@ -16,6 +16,11 @@ static unsigned int best_link(const struct failover_choice *choice, unsigned int
 	return best;
 }
 
+static unsigned int unverified_links(const struct failover_choice *choice)
+{
+	return choice->routed & ~choice->tcp_passed;
+}
+
 static void switch_link(struct failover_choice *choice, unsigned int link)
 {
 	choice->link = link;
@@ -25,7 +30,7 @@ static void switch_link(struct failover_choice *choice, unsigned int link)
 
 void failover_choose_link(struct failover_choice *choice, unsigned int replied)
 {
-	unsigned int verified = replied & (~choice->unverified | 1U << choice->link);
+	unsigned int verified = replied & (~unverified_links(choice) | 1U << choice->link);
 	unsigned int best;
 
 	/*
@@ -61,7 +66,7 @@ static unsigned int alternative_links(const struct failover_choice *choice, unsi
 	unsigned int others = replied & ~(1U << choice->link);
 
 	/* Links that may not carry TCP are candidates only while the DLM is stalled. */
-	return choice->is_stalled ? others : others & ~choice->rejected & ~choice->unverified;
+	return choice->is_stalled ? others : others & ~choice->rejected & ~unverified_links(choice);
 }
 
 bool failover_count_down_to_tcp_test(struct failover_choice *choice, unsigned int replied)
@@ -118,7 +123,7 @@ bool failover_record_tcp_test(struct failover_choice *choice, unsigned int repli
 	}
 	choice->is_stalled = false;
 	if (passed) {
-		choice->unverified &= ~(1U << choice->link);
+		choice->tcp_passed |= 1U << choice->link;
 		return false;
 	}
 	reject_link(choice, others);

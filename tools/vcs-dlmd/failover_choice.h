@@ -45,8 +45,10 @@ struct failover_choice {
 	unsigned int link;
 	/* Bitmap of the links, other than @link, that failed the TCP test when last used. */
 	unsigned int rejected;
-	/* Bitmap of the routed links that have not passed a TCP test. The caller initializes it. */
-	unsigned int unverified;
+	/* Bitmap of the backup links that cross a router. The caller sets these bits. */
+	unsigned int routed;
+	/* Bitmap of the links that have passed a TCP test at least once. */
+	unsigned int tcp_passed;
 	/* Consecutive rounds in which neither @link nor a verified link has replied. */
 	unsigned int unverified_rounds;
 	/*

@@ -160,11 +160,11 @@ static void test_missed_round_does_not_cancel_a_tcp_retest(void **state)
 
 static void test_unverified_link_is_a_last_resort(void **state)
 {
-	struct failover_choice choice = { .unverified = LINK1 };
+	struct failover_choice choice = { .routed = LINK1 };
 
 	assert_int_equal(run_probe_rounds(&choice, LINK1 | LINK2, 1), 2);
 
-	choice = (struct failover_choice){ .unverified = LINK1 };
+	choice = (struct failover_choice){ .routed = LINK1 };
 	for (int i = 0; i < 3; i++) {
 		assert_int_equal(run_probe_rounds(&choice, LINK1, LAST_RESORT_ROUNDS - 1), 0);
 		assert_int_equal(run_probe_rounds(&choice, BOTH, 1), 0);
