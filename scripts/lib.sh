@@ -38,6 +38,12 @@ use_ccache()
 	export CCACHE_COMPILERCHECK='%compiler% --version'
 }
 
+# hash_patches PATCH...: print a hash of the changes, which ignores the numbers of the patches.
+hash_patches()
+{
+	grep -h '^[-+@]' "$@" | sha256sum | cut -c 1-12
+}
+
 # metapackage_target PACKAGE: print the versioned package that an installed metapackage depends on.
 metapackage_target()
 {

@@ -14,7 +14,16 @@ exit_unavailable()
 	exit 3
 }
 
-# open_suite SUITE [ARCH]: update the suite's package lists, and lock them until the script exits.
+# find_mirror LABEL: print the address of the archive with this label in apt's package lists.
+find_mirror()
+{
+	# shellcheck disable=SC2016 # apt expands this variable
+	apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' \
+		'Origin: Debian' "Label: $1" 2>/dev/null | head -n 1
+}
+
+# open_suite SUITE [ARCH]: update the package lists of the suite and of its security archive, and
+# lock them until the script exits.
 open_suite()
 {
 	local mirror
@@ -30,12 +39,17 @@ open_suite()
 	[ -z "$(find "$apt/updated" -mmin -60 2>/dev/null)" ] || return 0
 
 	: >"$apt/log"
-	# shellcheck disable=SC2016 # apt expands this variable
-	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' \
-		'Origin: Debian' 'Label: Debian' 2>/dev/null | head -n 1)
+	mirror=$(find_mirror Debian)
 	[ -n "$mirror" ] ||
 		exit_unavailable "no Debian mirror in apt's package lists: run apt-get update"
 	echo "deb [signed-by=$keyring] $mirror $suite main" >"$apt/sources.list"
+	case $suite in
+	sid | *-*) ;;
+	*)
+		mirror=$(find_mirror Debian-Security)
+		echo "deb [signed-by=$keyring] ${mirror:-http://security.debian.org/debian-security}" \
+			"$suite-security main" >>"$apt/sources.list" ;;
+	esac
 	if suite_apt apt-get update && ! grep -q '^[EW]:' "$apt/log"; then
 		touch "$apt/updated"
 	else
