@@ -3,7 +3,7 @@
 # make                the modules and tools, for the running kernel or KDIR=
 # make modules        only the modules; W=1 and C=2 add the kernel's checks
 # make tools          only the programs and libvcs
-# make kernel-dlm     the experimental vcs_dlm.ko, with its dlm.ko and gfs2.ko; KSRC=
+# make kernel-dlm     the fixed dlm.ko and gfs2.ko, and vcs_dlm.ko; KSRC=
 # make install        install them; DESTDIR= and PREFIX= choose where
 # make uninstall      remove them again
 # make deb            Debian packages in build/deb; VERSION= overrides the version
@@ -45,8 +45,9 @@ tools:
 
 kernel-dlm: modules
 	@$(if $(KSRC),,scripts/deps kunit)
-	@scripts/kernel-dlm-build $(if $(KSRC),-s "$(KSRC)") -v build/stock/Module.symvers \
-		stock "$(KDIR)"
+	@scripts/dlm-build -v build/stock/Module.symvers "$(KDIR)" \
+		"$(or $(KSRC),$$(scripts/kernel-source -k "$(KDIR)"))" build/kernel-dlm-stock
+	@echo build/kernel-dlm-stock
 
 install: all
 	@DESTDIR="$(DESTDIR)" scripts/install

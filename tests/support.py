@@ -60,11 +60,19 @@ def locked(path):
         yield
 
 
+def ccache_env():
+    """Return an environment that compiles through ccache, as use_ccache in scripts/lib.sh does."""
+    return os.environ | {'PATH': f'/usr/lib/ccache:{os.environ["PATH"]}',
+                         'CCACHE_DIR': str(cache_dir() / 'ccache'), 'CCACHE_DEPEND': '1',
+                         'CCACHE_NOHASHDIR': '1', 'CCACHE_COMPILERCHECK': '%compiler% --version'}
+
+
 @functools.cache
 def make(directory, *args):
     """Run make in a directory relative to TOP. Repeating a call in one process does nothing."""
     with locked(BUILD / 'locks' / str(directory).replace('/', '-')):
-        run('make', '-s', f'-j{os.cpu_count()}', '-C', directory, *args)
+        run('make', '-s', f'-j{os.cpu_count()}', '-C', directory, *args,
+            env=ccache_env() | {'CCACHE_BASEDIR': str(TOP)})
 
 
 def once_per_run(name, action):

@@ -20,15 +20,10 @@ from lab.errors import LabError
 from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS, external_provider
 
-PATCHED_DLM = {'patched': ('dlm',)}
-# The debug kernels also need the patched GFS2, because KASAN would report use-after-free bugs in
-# the stock one.
-PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
-# No module needs patching: the DLM that is built for vcs_dlm already includes all patches.
-KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
+KERNEL_DLM = {'kernel_dlm': True}
 
 # The only real-time variant in which tests with portable=False also run.
-UML_SMP = 'uml-smp-patched-dlm'
+UML_SMP = 'uml-smp'
 
 # Other kernels and machines that a test can be repeated on.
 VARIANTS = {
@@ -38,28 +33,21 @@ VARIANTS = {
     'smp': {'mode': 'qemu', 'cpus': 2},
     'smp-debug': {'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
     'sid': {'mode': 'qemu', 'kernel': 'sid'},
-    'patched-dlm': PATCHED_DLM,
-    'mixed-dlm': {**PATCHED_DLM, 'patched_on': range(1, 256, 2)},
-    'mixed-gfs2': {'patched': ('gfs2',), 'patched_on': range(1, 256, 2)},
-    'debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'kernel': 'uml-debug'},
-    'smp-debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'mode': 'qemu', 'cpus': 2,
-                              'kernel': 'x86-debug'},
-    UML_SMP: {**PATCHED_DLM_AND_GFS2, 'mode': 'realtime', 'cpus': 2, 'kernel': 'uml-smp-debug'},
-    'trixie-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
-    'trixie-patched-gfs2': {**PATCHED_DLM_AND_GFS2, 'mode': 'qemu', 'kernel': 'trixie'},
+    'trixie': {'mode': 'qemu', 'kernel': 'trixie'},
+    'newest': {'mode': 'qemu', 'kernel': 'newest'},
+    UML_SMP: {'mode': 'realtime', 'cpus': 2, 'kernel': 'uml-smp-debug'},
     'kernel-dlm': KERNEL_DLM,
     'debug-kernel-dlm': {**KERNEL_DLM, 'kernel': 'uml-debug'},
     'smp-debug-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
     'trixie-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
-    'unpatched': {'patched': ()},
-    'sid-unpatched': {'patched': (), 'mode': 'qemu', 'kernel': 'sid'},
+    'reverted': {},
 }
+# These variants exist only for tests that use the DLM.
+DLM_VARIANTS = ('trixie', 'newest', UML_SMP)
 # The variants of the release tier, keyed by the "portable" argument of the test's lab marker.
 RELEASE_VARIANTS = {
-    True: ('qemu', 'smp-debug', 'sid', 'patched-dlm', 'mixed-dlm', 'mixed-gfs2',
-           'trixie-patched-gfs2', 'smp-debug-patched-dlm', 'kernel-dlm', 'smp-debug-kernel-dlm'),
-    False: ('debug', 'patched-dlm', 'mixed-dlm', 'mixed-gfs2', 'debug-patched-dlm', UML_SMP,
-            'kernel-dlm', 'debug-kernel-dlm'),
+    True: ('qemu', 'smp-debug', 'sid', 'trixie', 'kernel-dlm', 'smp-debug-kernel-dlm', 'reverted'),
+    False: ('debug', UML_SMP, 'kernel-dlm', 'debug-kernel-dlm', 'reverted'),
 }
 
 # Real-time tests fail if they lack CPU time. Each xdist group runs on a single worker, so the
@@ -111,20 +99,14 @@ def merge_markers(node, name):
     return arguments
 
 
-def apply_variant(needs, variant, any_dlm, any_manager):
+def apply_variant(needs, variant, any_manager, fix):
     """Return the needs of a test in a variant, or None if the variant does not apply to it."""
     changes = dict(VARIANTS[variant])
-    if changes.get('kernel_dlm'):
-        if not (any_manager or needs.kernel_dlm):
-            return None
-    elif changes.get('patched'):
-        # Skip the variant if the test chooses its own patched hosts, or if it needs a patch on all
-        # hosts and the variant patches only some.
-        if (not (needs.dlm and any_dlm) or needs.kernel_dlm or needs.patched_on or
-                (needs.patched and 'patched_on' in changes)):
-            return None
-        changes['patched'] = tuple(dict.fromkeys((*needs.patched, *changes['patched'])))
-    elif 'patched' in changes and not needs.patched:
+    if variant == 'reverted':
+        changes['reverted'] = fix
+    if changes.get('kernel_dlm') and not (any_manager or needs.kernel_dlm):
+        return None
+    if variant in DLM_VARIANTS and not needs.dlm:
         return None
     if variant.startswith(('debug', 'realtime', 'uml')) and needs.mode == 'qemu':
         return None
@@ -143,7 +125,7 @@ def configurations(node):
     arguments = merge_markers(node, 'lab')
     providers = arguments.pop('providers', list(PROVIDERS)) or [None]
     portable = arguments.pop('portable', True)
-    any_dlm = arguments.pop('any_dlm', True)
+    fix = arguments.pop('fix', None)
     any_manager = arguments.pop('any_manager', False)
     needs = Needs(**arguments)
     tiers = {name: tier for tier, names in merge_markers(node, 'also').items() for name in names}
@@ -151,7 +133,7 @@ def configurations(node):
         released = []
         for variant in None, *VARIANTS:
             name = '-'.join(filter(None, (provider, variant))) or 'default'
-            changed = apply_variant(needs, variant, any_dlm, any_manager) if variant else needs
+            changed = apply_variant(needs, variant, any_manager, fix) if variant else needs
             if not changed or (changed.mode != needs.mode and not portable and variant != UML_SMP):
                 continue
             if name in tiers:
@@ -180,6 +162,9 @@ def pytest_generate_tests(metafunc):
         marks = []
         if configuration.tier in ('check', 'slow', 'release'):
             marks.append(getattr(pytest.mark, configuration.tier))
+        if configuration.needs.reverted:
+            marks.append(pytest.mark.xfail(reason='the fix is reverted', strict=True,
+                                           raises=AssertionError))
         if configuration.needs.mode != 'virtual':
             marks.append(pytest.mark.xdist_group(next(realtime_groups)))
         parameters.append(pytest.param(configuration, id=name, marks=marks))

@@ -44,7 +44,7 @@ def test_provider_passes_conformance_scenario(lab, scenario):
     scenario(lab)
 
 
-@pytest.mark.lab(**gfs2.NEEDS, any_dlm=False)
+@pytest.mark.lab(**gfs2.NEEDS)
 def test_provider_supports_gfs2_recovery(lab):
     conformance.gfs2_survives_a_failure(lab)
 

@@ -408,7 +408,7 @@ def test_nodelist_and_key_changes_do_not_interrupt_gfs2_writes(lab):
     assert not lab.events.find('member-failed', source='kernel')
 
 
-@pytest.mark.lab(upgrades=True, any_dlm=False)
+@pytest.mark.lab(upgrades=True)
 def test_package_and_kernel_upgrade_on_one_node_does_not_interrupt_the_others(lab):
     """Upgrade node 3. Nodes 1 and 2 write throughout; node 3 writes while it has GFS2 mounted."""
     def start_writer(nodeid):

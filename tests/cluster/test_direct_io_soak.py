@@ -14,7 +14,7 @@ from lab.errors import CheckFailed
 from stack import fio, gfs2
 from stack.cluster import Cluster
 
-pytestmark = [pytest.mark.lab(**gfs2.NEEDS, hosts=4, patched=('dlm',), providers=['cman']),
+pytestmark = [pytest.mark.lab(**gfs2.NEEDS, hosts=4, providers=['cman']),
               pytest.mark.lab(software=[fio.add_fio])]
 
 ROUNDS = int(os.environ.get('ROUNDS') or 20)

@@ -98,7 +98,7 @@ def test_node_that_cannot_open_the_disk_warns_and_does_not_block_the_next_mount(
 
 
 @pytest.mark.slow
-@pytest.mark.lab(patched=('gfs2',), any_manager=True)
+@pytest.mark.lab(any_manager=True)
 def test_patched_gfs2_resumes_only_after_the_journal_is_marked_clean(lab):
     filesystem, replayer, other = delay_marking_journal_clean(lab)
     writer = start_writer_in_replayed_directory(filesystem, other)

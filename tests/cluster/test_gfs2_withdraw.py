@@ -73,7 +73,7 @@ def test_disk_error_with_errors_panic_loses_no_synced_write(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(providers=['cman'], any_dlm=False, any_manager=False)
+@pytest.mark.lab(providers=['cman'], any_manager=False)
 def test_check_warns_until_the_filesystem_is_remounted_with_errors_panic(lab):
     cluster = Cluster(lab)
     gfs2.Gfs2(cluster).start()
@@ -415,7 +415,7 @@ def test_no_node_mounts_while_the_first_replay_is_in_flight(lab, fault):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(hosts=5, any_manager=False, portable=False, patched=('gfs2',), providers=[],
+@pytest.mark.lab(hosts=5, any_manager=False, portable=False, providers=[],
                  software=(*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE))
 def test_patched_gfs2_lets_no_node_mount_after_a_withdrawal_in_the_first_mount(lab):
     cluster = Cluster(lab, node_class=CorosyncNode)

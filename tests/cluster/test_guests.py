@@ -444,7 +444,6 @@ def test_guestd_tracks_changes_made_with_virsh(lab, tally):
 
 @pytest.mark.release
 # Use only the stock DLM: one case expects a refusal of direct I/O, which the patched DLM allows.
-@pytest.mark.lab(any_dlm=False)
 def test_guests_are_restarted_and_unsafe_setups_are_refused(lab, tally):
     run_cases(lab, tally, guest_restarts_on_its_preferred_host,
               crashed_guest_is_restarted_three_times, unsafe_definitions_are_refused,
@@ -611,13 +610,12 @@ def safe_hot_plug_claims_direct_io(lab, hosts):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(patched=('dlm',), patched_on=(1, 2))
+@pytest.mark.lab(patched_on=(1, 2))
 def test_hot_plugged_direct_io_disk_pauses_the_guest_only_if_unsafe(lab, tally):
     run_cases(lab, tally, unsafe_hot_plug_pauses_the_guest, safe_hot_plug_claims_direct_io)
 
 
 @pytest.mark.slow
-@pytest.mark.lab(patched=('dlm',))
 def test_direct_io_guest_runs_only_with_the_patched_dlm(lab, tally):
     run_cases(lab, tally, direct_io_guest_migrates_and_fails_over,
               direct_io_claim_lasts_while_the_guest_runs,

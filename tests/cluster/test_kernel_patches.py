@@ -18,7 +18,7 @@ with_vcs_dlmd = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
 with_dlm_controld = pytest.mark.lab(
     **gfs2.NEEDS | {'software': (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE)}, providers=[])
 # For the use-after-free bugs in GFS2.
-with_kasan = pytest.mark.lab(kernel='uml-debug', patched=('gfs2',), portable=False,
+with_kasan = pytest.mark.lab(kernel='uml-debug', portable=False,
                              any_manager=True)
 # Use QEMU: device-mapper and LIO are replaceable modules only in Debian's kernels.
 with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
@@ -60,7 +60,6 @@ def read_first_letters(host, names, direct=False):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(patched=('dlm',))
 @pytest.mark.parametrize('new_master', ['reader', 'either survivor'])
 @pytest.mark.lab(any_manager=True)
 def test_direct_io_lock_conversion_survives_a_failure_of_the_lock_master(lab, new_master):
@@ -137,7 +136,7 @@ def fail_master_of_queued_conversions(lab, names):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(hosts=4, patched=('dlm',))
+@pytest.mark.lab(hosts=4)
 @pytest.mark.lab(any_manager=True)
 def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start(journals=4)
@@ -147,7 +146,7 @@ def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(hosts=4, any_dlm=False, portable=False)
+@pytest.mark.lab(hosts=4, portable=False)
 def test_deadlock_of_the_stock_dlm_is_reported_until_the_master_is_fenced(lab):
     # Nodes 2 and 3 keep quorum on their own.
     cluster = Cluster(lab, votes={3: 2})
@@ -168,7 +167,7 @@ def test_deadlock_of_the_stock_dlm_is_reported_until_the_master_is_fenced(lab):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(hosts=5, patched=('dlm',))
+@pytest.mark.lab(hosts=5)
 @pytest.mark.lab(any_manager=True)
 def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     """The stock DLM has this bug since Linux 6.13: use --variant=sid-unpatched to see it."""
@@ -223,7 +222,6 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
 
 
 @with_dlm_controld
-@pytest.mark.lab(patched=('dlm',))
 def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
     # Free journal 0. Otherwise the next mount on node 3 would take node 1's journal and replay it.
     filesystem = mount_gfs2_with_dlm_controld(lab, 3, 1, 2)
@@ -243,7 +241,6 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
 
 
 @with_dlm_controld
-@pytest.mark.lab(patched=('dlm',))
 def test_dlm_reports_no_slot_for_a_node_that_fails_before_it_has_one(lab):
     """GFS2 rejects slot -1 (jid -2). If the DLM reported slot 0, GFS2 would write out of bounds."""
     filesystem = mount_gfs2_with_dlm_controld(lab, 1)
@@ -261,7 +258,7 @@ def test_dlm_reports_no_slot_for_a_node_that_fails_before_it_has_one(lab):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(patched=('dlm',), portable=False)
+@pytest.mark.lab(portable=False)
 @pytest.mark.lab(any_manager=True)
 def test_dlm_recovery_takes_milliseconds(lab):
     cluster = Cluster(lab)
@@ -279,7 +276,6 @@ def test_dlm_recovery_takes_milliseconds(lab):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(patched=('dlm',))
 def test_failed_start_of_a_lockspace_is_reported(lab):
     """Starting a lockspace that is already running must return an error."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
@@ -308,7 +304,7 @@ def switch_dlm(filesystem, nodeid, module):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(any_dlm=False, portable=False)
+@pytest.mark.lab(portable=False)
 def test_rolling_switch_to_the_patched_dlm_does_not_interrupt_writes(lab):
     """Each node switches to the patched DLM, and one switches back, while the others write."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
@@ -335,7 +331,7 @@ def test_rolling_switch_to_the_patched_dlm_does_not_interrupt_writes(lab):
 
 
 @with_dlm_controld
-@pytest.mark.lab(patched=('gfs2',), portable=False)
+@pytest.mark.lab(portable=False)
 def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
     # vcs-gfs2-dkms leaves this patch out.
     for host in lab.hosts.values():
@@ -412,7 +408,7 @@ def evict_master_of_control_lock(cluster, port):
 
 
 @with_dlm_controld
-@pytest.mark.lab(hosts=4, patched=('gfs2',), portable=False)
+@pytest.mark.lab(hosts=4, portable=False)
 def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(lab):
     # Nodes 1 and 3 keep quorum on their own.
     cluster = Cluster(lab, node_class=CorosyncNode, votes={3: 2})
@@ -539,7 +535,6 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(patched=('gfs2',))
 def test_write_during_a_thaw_causes_no_withdrawal(lab):
     for host in lab.hosts.values():
         host.use_kernel_patch('gfs2', 'slow-thaw')
@@ -555,7 +550,7 @@ def test_write_during_a_thaw_causes_no_withdrawal(lab):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(patched=('gfs2',), hosts=2)
+@pytest.mark.lab(hosts=2)
 def test_freeze_during_a_journal_head_search_causes_no_oops(lab):
     cluster = Cluster(lab)
     node = cluster[1]

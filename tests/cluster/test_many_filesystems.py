@@ -29,7 +29,7 @@ def test_ten_filesystems_recover_within_the_time_limit(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(**filesystems.needs(5), patched=('dlm',), **CMAN_ONLY)
+@pytest.mark.lab(**filesystems.needs(5), **CMAN_ONLY)
 def test_journal_replays_are_spread_over_the_survivors(lab):
     """Node 1 is the preferred replayer of filesystems 4 and 5, but mounts number 5 read-only."""
     mounts = Filesystems(Cluster(lab), 5).mkfs()
@@ -194,8 +194,7 @@ def inject_faults_during_recovery(cluster, fault, nr_reloads):
 
 @pytest.mark.release
 @pytest.mark.lab(**filesystems.needs(3, nodes=5) | {'disk_log': True}, **CMAN_ONLY,
-                 software=gfs2.NEEDS['software'], patched=('dlm',), patched_on=(1, 2, 3, 5),
-                 any_dlm=False)
+                 software=gfs2.NEEDS['software'], patched_on=(1, 2, 3, 5))
 @pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
 def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
     """Run ROUNDS recoveries on a mix of stock and patched DLMs, in batches of twenty."""
@@ -221,7 +220,7 @@ def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(**gfs2.NEEDS, **CMAN_ONLY, patched=('dlm',))
+@pytest.mark.lab(**gfs2.NEEDS, **CMAN_ONLY)
 def test_first_mount_does_not_wait_for_the_replay_delay(lab):
     """Node 1 fails while node 3 is mounting, so node 3 becomes the first mounter.
 

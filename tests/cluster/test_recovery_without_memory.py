@@ -11,7 +11,7 @@ from stack.cluster import Cluster
 from stack.gfs2 import MOUNT_POINT
 
 pytestmark = [pytest.mark.release,
-              pytest.mark.lab(**gfs2.NEEDS, patched=('dlm',), providers=['cman'], portable=False,
+              pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False,
                               any_manager=True)]
 
 # Types of the DLM's recovery messages.
@@ -169,7 +169,6 @@ def test_second_node_failure_aborts_a_recovery_that_waits_for_memory(lab, place,
     filesystem.finish(1, 2)
 
 
-@pytest.mark.lab(patched=('gfs2',))
 def test_journal_is_replayed_although_allocations_failed_when_its_node_joined(lab):
     install_patched_module(lab, 'gfs2', 'journal-arrays-without-memory')
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)

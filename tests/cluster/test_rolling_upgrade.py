@@ -15,7 +15,7 @@ from stack import gfs2
 from stack.cluster import Cluster
 from support import TOP
 
-pytestmark = [pytest.mark.release, pytest.mark.lab(**gfs2.NEEDS, portable=False, any_dlm=False)]
+pytestmark = [pytest.mark.release, pytest.mark.lab(**gfs2.NEEDS, portable=False)]
 
 
 def install_tools(node, tree):

@@ -37,7 +37,7 @@ def build_with_checks(tree, *command):
 def test_vcs_dlm_passes_gcc_and_sparse():
     """Compile vcs_dlm against the patched headers, but do not link it against the DLM."""
     kdir = support.run(support.SCRIPTS / 'kernel-headers', '-d')
-    build_with_checks(TOP, 'scripts/kernel-dlm-build', '-s', kernel_source(), 'style', kdir,
+    build_with_checks(TOP, 'scripts/dlm-build', kdir, kernel_source(), support.BUILD / 'dlm-style',
                       'vcs_dlm/')
 
 

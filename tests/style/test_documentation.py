@@ -16,8 +16,8 @@ COLUMNS = 80
 
 # Files that refer to the Linux kernel's documentation, or have invalid references on purpose.
 FOREIGN_REFERENCES = (':!LICENSES', ':!scripts/netlink-generate', ':!tests/kernels',
-                      ':!tests/style/test_selftest.py', ':!patches/linux/rfc',
-                      ':!scripts/kernel-dlm-build', ':!scripts/suite-source',
+                      ':!tests/style/test_selftest.py', ':!patches/linux',
+                      ':!scripts/dlm-build', ':!scripts/suite-source',
                       ':!tests/style/test_patches.py')
 
 

@@ -59,6 +59,7 @@ class Disk(UnloggedDisk):
                 process.which('nbdkit'), '--foreground', '--unix', self.socket_path,
                 process.BUILD / 'nbdlog.so', f'disk={self.path}', f'size={size}',
                 f'log={self.log_path}', f'control={listener.fileno()}',
+                f'reorder={lab.mode == "qemu" and lab.needs.reorder}',
                 pass_fds=[listener.fileno()], stdout=output, stderr=output)
         self.mark('start')
 

@@ -189,19 +189,19 @@ class Host:
         """Replace the project's modules with ones built with a patch, until the next boot."""
         self.install_modules(self.kernel.project_modules(patch))
 
-    def use_kernel_patch(self, name, patch=None):
-        """Replace a kernel module with one built with a patch from tests/cluster/patches/linux.
+    def use_kernel_patch(self, name, patch):
+        """Replace "dlm" or "gfs2" with a build that has a patch from tests/cluster/patches/linux.
 
-        If the host has the patched module, the build also includes all of the module's patches in
-        patches/linux, even those that its package leaves out.
-        Call only before the module is loaded.
+        Call this before the module is loaded. It lasts until the next boot.
         """
-        if self.lab.needs.kernel_dlm:
-            module = patched.kernel_dlm_modules(self.kernel, patch)[f'{name}.ko']
-        else:
-            module = patched.build(self.kernel, name, name in self.patched, patch,
-                                   as_packaged=False)
-        self.put(patched.installed_path(self.kernel, name), module)
+        modules = patched.dlm_modules(self.kernel, self.lab.needs.reverted, patch)
+        self.put(patched.installed_path(self.kernel, name), modules[f'{name}.ko'])
+
+    def use_stock_modules(self, *names):
+        """Like use_kernel_patch(), but install the kernel's own modules."""
+        for name in names:
+            self.put(patched.installed_path(self.kernel, name),
+                     patched.stock_module(self.kernel, name))
 
     # Kernel messages
 
@@ -339,7 +339,8 @@ class Host:
                 self.run(f'exec /usr/lib/lab/identity {self.nodeid} '
                          f'{len(self.lab.nodeids)} {local}', BOOT_TIMEOUT)
                 for name in self.patched:
-                    self._install_patched_module(name)
+                    self.put(patched.installed_path(self.kernel, name),
+                             patched.san_module(self.kernel, name))
             self._calibrate_clocks(connection)
             if connection.connected:
                 self.state = 'up'
@@ -348,16 +349,6 @@ class Host:
 
     def _calibrate_clocks(self, connection):
         connection.calibrate_clock()
-
-    def _install_patched_module(self, name):
-        path, module = patched.installed_path(self.kernel, name), patched.build(self.kernel, name)
-        if not self.lab.needs.debian:
-            self.put(path, module)
-            return
-        # Replace the module file atomically. The file is on a persistent disk, so systemd may be
-        # loading the copy from the previous boot right now.
-        self.put(f'{path}.new', module)
-        self.run(f'sync {path}.new && mv {path}.new {path} && sync', BOOT_TIMEOUT)
 
     @staticmethod
     def _call_ignoring_host_down(connection, function):

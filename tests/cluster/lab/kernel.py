@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The kernels that hosts run, and the project's modules for them.
 
-A kernel is named by a file in tests/kernels, by a Debian suite such as "sid",
-or by "stock", which is the kernel of the build machine's Debian release. Debian's kernels are
+A kernel is named by a file in tests/kernels, by a Debian suite such as "sid", by "newest" for the
+newest in Debian, or by "stock" for that of the build machine's Debian release. Debian's kernels are
 unpacked in the cache, with only the modules listed in guest/modules.
 """
 
@@ -35,6 +35,8 @@ def get(name):
         return SelfBuiltKernel(name, _run_script('kernel-build', name, stderr=None))
     if name == 'stock':
         return DebianKernel(name, _run_script('kernel-headers', '-d'))
+    if name == 'newest':
+        return get(_run_script('newest-suite'))
     return DebianKernel(f'debian-{name}', _run_script('newer-headers', name), suite=name)
 
 
@@ -167,9 +169,7 @@ class DebianKernel(Kernel):
         match.
         """
         if not self._suite:
-            version = support.run('dpkg-query', '-W', '-f', '${Version}',
-                                  f'linux-headers-{self.release}')
-            return pathlib.Path(_run_script('kernel-source', '-v', version))
+            return pathlib.Path(_run_script('kernel-source', '-k', self.tree))
         source = pathlib.Path(_run_script('suite-source', self._suite))
         version = source.name.removeprefix(f'source-{self._suite}-').replace('~', '_')
         if f'/headers-{version}-gcc' not in str(self.tree):

@@ -45,10 +45,12 @@ class Needs:
     software    functions that add files to the initramfs, a cpio.Archive
     persistent  /etc and /var/lib are on a local disk and survive a reboot
     kmemleak    enable kmemleak, if the kernel has it; this makes hosts slow
-    dlm         the hosts use the DLM, so conftest.py repeats the test with the patched DLM
-    patched     modules of the kernel to rebuild with patches/linux, such as ("dlm",)
+    reorder     the disk completes concurrent writes in a random order; needs disk_log
+    dlm         the hosts have the fixed DLM and GFS2
+    reverted    a patch that these modules lack, as a name for patched.find_fix()
+    kernel_dlm  vcs_dlm takes the place of vcs-dlmd
+    patched     modules of patched.SAN_MODULES to rebuild with patches/linux
     patched_on  the hosts that have those modules; by default all
-    kernel_dlm  vcs_dlm takes the place of vcs-dlmd; the DLM and GFS2 have the RFC series
     cpus        for each host; only with QEMU or the kernel "uml-smp-debug"
     vmgenid     a host notices when it is restored from a snapshot; QEMU only
     debian      hosts boot an installed Debian (scripts/guest-disk); QEMU only
@@ -65,10 +67,12 @@ class Needs:
     software: tuple = ()
     persistent: bool = False
     kmemleak: bool = False
+    reorder: bool = True
     dlm: bool = False
+    reverted: str = None
+    kernel_dlm: bool = False
     patched: tuple = ()
     patched_on: tuple = None
-    kernel_dlm: bool = False
     cpus: int = 1
     vmgenid: bool = False
     debian: bool = False
@@ -95,8 +99,8 @@ class Lab:
         self.software = (*needs.software, *(provider.SOFTWARE if provider else ()))
         process.build_programs()
         self.kernel = kernel.get(needs.kernel or ('stock' if self.mode == 'qemu' else 'uml-plain'))
-        if needs.kernel_dlm:
-            self.software += (patched.kernel_dlm(self.kernel),)
+        if needs.dlm:
+            self.software += (patched.dlm_software(self.kernel, needs.reverted),)
         self.memory = needs.memory * (DEBUG_MEMORY_FACTOR if self.kernel.debug else 1)
         self.kernel_arguments = ['quiet', 'loglevel=5', 'panic=-1', 'printk.devkmsg=on',
                                  # This is Debian's default. vcs-dlmd needs it to replay journals.
@@ -105,7 +109,7 @@ class Lab:
         # Compile now, before _set_up() binds this process to one CPU or raises its priority.
         initramfs.build(self.kernel, self.software)
         for name in needs.patched:
-            patched.build(self.kernel, name)
+            patched.san_module(self.kernel, name)
         self.debian_image = self.kernel.debian_image(needs.upgrades) if needs.debian else None
         with contextlib.ExitStack() as stack:
             self._set_up(stack)

@@ -4,7 +4,6 @@
 import functools
 import hashlib
 import os
-import pathlib
 import shutil
 
 import support
@@ -14,24 +13,26 @@ from .kernel import read_stripped_modules
 
 PATCHES = support.TOP / 'patches/linux'
 TEST_PATCHES = support.TOP / 'tests/cluster/patches/linux'
-MODULE_BUILD = support.SCRIPTS / 'patched-module-build'
-DLM_TRACE_HEADER = 'include/trace/events/dlm.h'
+DLM_BUILD = support.SCRIPTS / 'dlm-build'
 # The path of vcs_dlm on a host. It is outside /lib/modules, so load it with insmod.
 VCS_DLM = '/usr/lib/vcs_dlm.ko'
 
-# For each module: its directory in the kernel source, and the subject prefix of its patches.
-MODULES = {
-    'dlm': ('fs/dlm', 'dlm'),
-    'gfs2': ('fs/gfs2', 'gfs2'),
+# For each module of a SAN: its directory in the kernel source, and the prefix of its patches.
+SAN_MODULES = {
     'dm-mod': ('drivers/md', 'dm'),
     'target_core_mod': ('drivers/target', 'scsi-target'),
 }
 
 
 def series_directory(release):
-    """Return the directory with the patches for a kernel release, as MODULE_BUILD does."""
+    """Return the directory with the patches for a kernel release, as DLM_BUILD does."""
     major, minor, *_ = release.split('.')
     return PATCHES / ('mainline' if int(major) >= 7 else f'{major}.{minor}')
+
+
+def find_fix(release, name):
+    """Return the patch whose file name contains name, or None if this series does not need it."""
+    return next(series_directory(release).glob(f'????-*{name}*.patch'), None)
 
 
 def find_test_patch(kernel, name):
@@ -48,64 +49,40 @@ def apply(patch, tree):
 
 def installed_path(kernel, name):
     """Return the path, on a host, of the stock module that the patched module replaces."""
+    return f'/lib/modules/{kernel.release}/{_stock_path(kernel, name)}'
+
+
+def stock_module(kernel, name):
+    return (kernel.module_directory() / _stock_path(kernel, name)).read_bytes()
+
+
+def _stock_path(kernel, name):
     directory = kernel.module_directory()
     for path in directory.rglob(f'{name}.ko'):
-        return f'/lib/modules/{kernel.release}/{path.relative_to(directory)}'
+        return path.relative_to(directory)
     raise LabError(f'{name} is not a module in the kernel {kernel.flavour}')
 
 
 @functools.cache
-def build(kernel, name, with_fixes=True, test_patch=None, as_packaged=True):
-    """Build a patched kernel module and return its contents.
+def dlm_modules(kernel, reverted=None, test_patch=None):
+    """Build the DLM, GFS2 and vcs_dlm as the package does; return {file name: stripped contents}.
 
-    With as_packaged, the DLM and GFS2 are built as vcs-dlm-dkms and vcs-gfs2-dkms build them.
-    Otherwise, with_fixes selects all of the module's patches, and test_patch is in TEST_PATCHES.
+    reverted is a name for find_fix(), and test_patch one for find_test_patch().
     """
-    installed_path(kernel, name)
-    source = kernel.source()
-    patches = sorted(series_directory(kernel.release).glob(f'????-{MODULES[name][1]}-*.patch'))
-    if not patches:
-        raise LabError(f'{PATCHES} has no patch for {name} in Linux {kernel.release}')
-    patches = [*(patches if with_fixes else []),
-               *([find_test_patch(kernel, test_patch)] if test_patch else [])]
-    key = hashlib.sha256(f'{kernel.tree} {source} {as_packaged}'.encode())
-    for path in MODULE_BUILD, *patches:
-        key.update(path.read_bytes())
-    cache = support.cache_dir() / f'patched-{kernel.flavour}'
-    module = cache / f'{name}-{key.hexdigest()[:12]}.ko'
-    with support.locked(cache / f'{name}.lock'):
-        if not module.exists():
-            # Use the same path for every build, so that ccache can reuse the objects.
-            work = cache / name
-            shutil.rmtree(work, ignore_errors=True)
-            if name in ('dlm', 'gfs2') and as_packaged:
-                support.run(MODULE_BUILD, name, kernel.tree, source, work)
-                built = work / f'{name}.ko'
-            else:
-                built = _compile(kernel, name, source, patches, work)
-            support.run('strip', '-g', built)
-            built.rename(module)
-            shutil.rmtree(work)
-    return module.read_bytes()
-
-
-def kernel_dlm_modules(kernel, patch=None):
-    """Build vcs_dlm, the DLM and GFS2, and return {file name: stripped contents}.
-
-    patch names an additional patch in TEST_PATCHES.
-    """
-    options, flavour = [], kernel.flavour
-    if patch:
-        options, flavour = ['-p', find_test_patch(kernel, patch)], f'{flavour}+{patch}'
-    return read_stripped_modules(pathlib.Path(support.run(
-        support.SCRIPTS / 'kernel-dlm-build', *options, '-s', kernel.source(),
-        '-v', kernel.symbol_versions(), flavour, kernel.tree)))
+    options = ['-v', kernel.symbol_versions()]
+    if reverted:
+        options += ['-r', find_fix(kernel.release, reverted)]
+    if test_patch:
+        options += ['-p', find_test_patch(kernel, test_patch)]
+    out = support.BUILD / '+'.join(filter(None, (f'dlm-{kernel.flavour}', reverted, test_patch)))
+    support.run(DLM_BUILD, *options, kernel.tree, kernel.source(), out, env=support.ccache_env())
+    return read_stripped_modules(out)
 
 
 @functools.cache
-def kernel_dlm(kernel):
-    """Return a function for software= that adds vcs_dlm, and a DLM and GFS2 with the RFC series."""
-    modules = kernel_dlm_modules(kernel)
+def dlm_software(kernel, reverted):
+    """Return a function for software= that replaces the DLM and GFS2, and adds vcs_dlm."""
+    modules = dlm_modules(kernel, reverted)
 
     def add_modules(archive):
         for name in 'dlm', 'gfs2':
@@ -114,18 +91,26 @@ def kernel_dlm(kernel):
     return add_modules
 
 
-def _compile(kernel, name, source, patches, work):
-    """Apply the patches to a copy of the module's source, build it, and return the .ko path."""
-    directory = MODULES[name][0]
-    shutil.copytree(source / directory, work / directory)
-    # The DLM's trace header includes fs/dlm/dlm_internal.h by a relative path. Copy the trace
-    # header too, so that it includes the patched file.
-    (work / DLM_TRACE_HEADER).parent.mkdir(parents=True)
-    shutil.copyfile(source / DLM_TRACE_HEADER, work / DLM_TRACE_HEADER)
-    for patch in patches:
-        apply(patch, work)
-    uml = 'CONFIG_UML=y' in (kernel.tree / '.config').read_text().splitlines()
-    support.run('make', '-C', kernel.tree, f'M={work / directory}', f'-j{os.cpu_count()}',
-                f'NOSTDINC_FLAGS=-nostdinc -I{work}/include', *(['ARCH=um'] if uml else []),
-                f'{name}.ko')
-    return work / directory / f'{name}.ko'
+@functools.cache
+def san_module(kernel, name):
+    """Build one of SAN_MODULES with its patches, and return its contents."""
+    installed_path(kernel, name)
+    source, (directory, prefix) = kernel.source(), SAN_MODULES[name]
+    patches = sorted(series_directory(kernel.release).glob(f'????-{prefix}-*.patch'))
+    key = hashlib.sha256(f'{kernel.tree} {source}'.encode())
+    for path in patches:
+        key.update(path.read_bytes())
+    cache = support.cache_dir() / f'patched-{kernel.flavour}'
+    module, work = cache / f'{name}-{key.hexdigest()[:12]}.ko', cache / name
+    with support.locked(cache / f'{name}.lock'):
+        if not module.exists():
+            shutil.rmtree(work, ignore_errors=True)
+            shutil.copytree(source / directory, work / directory)
+            for patch in patches:
+                apply(patch, work)
+            support.run('make', '-C', kernel.tree, f'M={work / directory}', f'-j{os.cpu_count()}',
+                        f'{name}.ko')
+            support.run('strip', '-g', work / directory / f'{name}.ko')
+            (work / directory / f'{name}.ko').rename(module)
+            shutil.rmtree(work)
+    return module.read_bytes()

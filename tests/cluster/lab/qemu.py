@@ -177,7 +177,7 @@ class QemuHost(Host):
                 *(argument for link, wire in enumerate(wires) for argument in (
                     '-netdev', f'socket,id=net{link},fd={wire.fileno()}',
                     '-device', f'virtio-net-pci,netdev=net{link},mac={self.mac},romfile=')),
-                '-blockdev', f'{self._disk_backend},node-name=shared',
+                '-blockdev', f'{self._disk_backend},node-name=shared,discard=unmap',
                 '-device', 'virtio-blk-pci,drive=shared,share-rw=on,werror=report,rerror=report',
                 *self._local_disk_arguments(),
                 # A template is saved from a stopped machine. Do not save that run state, or

@@ -58,6 +58,8 @@ class UmlHost(Host):
         # The ubd driver retries such a write only in virtual time or with several CPUs.
         if disk and (lab.mode == 'virtual' or lab.needs.cpus > 1):
             environment['LAB_HOLD'] = str(lab.disk.hold_file_path(self.nodeid))
+        if disk and lab.mode == 'virtual' and lab.needs.reorder:
+            environment['LAB_REORDER'] = str((lab.seed + self.nodeid) % (1 << 31))
 
         # Pin a host with one CPU: each of its system calls switches between processes of the build
         # machine, which is faster on a single CPU.
@@ -72,7 +74,7 @@ class UmlHost(Host):
                 'bash', self.kernel.image, f'mem={lab.memory}M',
                 f'initrd={initramfs.build(self.kernel, lab.software)}',
                 f'uml_dir={tempfile.mkdtemp(dir=lab.directory)}',
-                f'ubdacdt={lab.disk.path}', 'con=null', 'con0=null,fd:1',
+                f'ubdacd={lab.disk.path}', 'con=null', 'con0=null,fd:1',
                 f'ssl0=fd:{agent_fd}', f'ssl1=fd:{terminal_fd}',
                 *(f'vec{link}:transport=fd,fd={wire.fileno()},mac={self.mac}'
                   for link, wire in enumerate(wires)),

@@ -7,6 +7,8 @@
  *   LAB_HOLD   a file that exists while the server holds this host's writes,
  *              and contains the offset and length of the range. Set it only
  *              if ubd retries a write that fails with EAGAIN.
+ *   LAB_REORDER  a seed. One write in four then fails with EBUSY, and ubd
+ *              retries it after later ones, unless the host dies first.
  *   LAB_WIRE   the connection to the switch, which must survive "ifdown".
  *   LAB_WIRE2  the same for the second network card, if there is one.
  *
@@ -27,6 +29,8 @@
 
 static int server = -1, wire, wire2;
 static const char *hold_path;
+static bool reorder;
+static unsigned int reorder_seed;
 static struct stat disk;
 
 /*
@@ -41,6 +45,9 @@ __attribute__((constructor)) static void read_environment(void)
 	wire = atoi(getenv("LAB_WIRE"));
 	wire2 = getenv("LAB_WIRE2") ? atoi(getenv("LAB_WIRE2")) : wire;
 	hold_path = getenv("LAB_HOLD");
+	reorder = getenv("LAB_REORDER");
+	if (reorder)
+		reorder_seed = atoi(getenv("LAB_REORDER"));
 	if (getenv("LAB_NBD") && !stat(getenv("LAB_DISK"), &disk))
 		server = atoi(getenv("LAB_NBD"));
 }
@@ -138,7 +145,8 @@ static ssize_t write_disk(const void *data, size_t len, off64_t offset)
 		return fail_with_errno(EAGAIN);
 	}
 	if (held_state == HELD_NONE || offset != held_offset)
-		return run_nbd_request(NBD_CMD_WRITE, data, len, offset);
+		return reorder && rand_r(&reorder_seed) % 4 == 0 ? fail_with_errno(EBUSY) :
+			run_nbd_request(NBD_CMD_WRITE, data, len, offset);
 	if (held_state == HELD_SENT)
 		receive_reply(true);
 	failed = held_state != HELD_DONE;
@@ -156,6 +164,16 @@ ssize_t pwrite64(int fd, const void *data, size_t len, off64_t offset)
 {
 	return is_logged_disk(fd) ? write_disk(data, len, offset) :
 				    syscall(SYS_pwrite64, fd, data, len, offset);
+}
+
+/* ubd discards and zeroes with this call. A hole reads as zeroes, so it serves for both. */
+int fallocate64(int fd, int mode, off64_t offset, off64_t len)
+{
+	if (is_logged_disk(fd))
+		return run_nbd_request(NBD_CMD_TRIM, NULL, len, offset) < 0 ? -1 : 0;
+	if (mode & FALLOC_FL_ZERO_RANGE)
+		mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+	return syscall(SYS_fallocate, fd, mode, offset, len);
 }
 
 /* Forward flushes of the shared disk to the disk server. Other files need no flush in the lab. */

@@ -3,10 +3,11 @@
  * nbdlog: an nbdkit plugin that serves one disk to all guests, and logs their requests in a single
  * total order. The format is in record.h.
  *
- *   nbdkit -f -U SOCK ./nbdlog.so disk=FILE size=64M log=FILE control=FD
+ *   nbdkit -f -U SOCK ./nbdlog.so disk=FILE size=64M log=FILE control=FD [reorder=BOOL]
  *
  * FD is an inherited, listening control socket (control.c). The export name identifies the guest:
- * "node3" is guest 3.
+ * "node3" is guest 3. With reorder, one write in four is delayed by up to 4 ms, so that others
+ * overtake it. It is dropped if its guest disconnects meanwhile.
  */
 #define NBDKIT_API_VERSION 2
 #include <errno.h>
@@ -26,7 +27,7 @@ struct client {
 };
 
 static char *disk_path, *log_path;
-static int control_fd = -1;
+static int control_fd = -1, reorder;
 static int64_t disk_size = -1;
 
 static int nbdlog_config(const char *key, const char *value)
@@ -44,6 +45,10 @@ static int nbdlog_config(const char *key, const char *value)
 	}
 	if (!strcmp(key, "control"))
 		return nbdkit_parse_int(key, value, &control_fd);
+	if (!strcmp(key, "reorder")) {
+		reorder = nbdkit_parse_bool(value);
+		return reorder < 0 ? -1 : 0;
+	}
 	nbdkit_error("%s: unknown option", key);
 	return -1;
 }
@@ -144,6 +149,8 @@ static int nbdlog_pread(void *handle, void *buf, uint32_t count,
 static int nbdlog_pwrite(void *handle, const void *buf, uint32_t count,
 			 uint64_t offset, uint32_t flags)
 {
+	if (reorder && random() % 4 == 0 && nbdkit_nanosleep(0, random() % 4000000))
+		return -1;
 	return handle_request(handle, NBDLOG_WRITE, (void *)buf, count, offset, flags);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The part of the header from patches/linux/rfc that the suite dlm_lockspace needs. */
+/* The part of the header from patches/linux that the suite dlm_lockspace needs. */
 #ifndef _LINUX_DLM_MANAGER_H
 #define _LINUX_DLM_MANAGER_H
 
