@@ -24,8 +24,8 @@ def parse_arguments():
     parser.add_argument('parts', nargs='*', metavar='PART',
                         help=f'default: {" ".join(comparison.PARTS)}')
     parser.add_argument('--rounds', type=int, help='repetitions; the default depends on the part')
-    parser.add_argument('--nodes', type=int, nargs='+', help='for scale, patched and native')
-    parser.add_argument('--filesystems', type=int, nargs='+', help='for scale, patched and native')
+    parser.add_argument('--nodes', type=int, nargs='+', help='for scale and native')
+    parser.add_argument('--filesystems', type=int, nargs='+', help='for scale and native')
     parser.add_argument('--journal', type=int, default=recommended_journal_size(), metavar='MIB',
                         help='journal size; default: as in the tutorial')
     parser.add_argument('--append', action='store_true',

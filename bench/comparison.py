@@ -6,7 +6,6 @@ Results are in seconds unless their name says otherwise.
 """
 
 import collections
-import dataclasses
 import itertools
 import os
 import pathlib
@@ -76,7 +75,7 @@ class Stack(typing.NamedTuple):
 
     node_class: type
     detection: str
-    dlm: str = 'stock'
+    dlm: str = 'patched'
 
 
 def wait_for_view(cluster, members, since):
@@ -110,7 +109,6 @@ def make_filesystems(cluster, count, journal, image=None):
     Recovery must search for the head, and the varying search time would distort the comparison.
     """
     cluster.parallel(lambda node: node.start_lock_daemon())
-    cluster.parallel(lambda node: gfs2.check_loaded_dlm(node.host))
     mounts = filesystems.Filesystems(cluster, count, journal, room=16)
     if image and image.exists():
         copy_disk(image, cluster.lab.disk.path)
@@ -285,10 +283,12 @@ def measure_realtime_load(options):
 
 def measure_on_new_cluster(stack, needs, function, *arguments):
     """Run function(cluster, *arguments) on new hosts. Return the result and the test setup."""
-    with Lab(dataclasses.replace(needs, patched=('dlm',) if stack.dlm == 'patched' else ())) as lab:
+    with Lab(needs) as lab:
         lab.boot()
         for host in lab.running_hosts():
             host.allow('')
+            if stack.dlm == 'stock':
+                host.use_stock_modules('dlm', 'gfs2')
         cluster = Cluster(lab, node_class=stack.node_class, detection=stack.detection)
         cluster.prepare()
         return {'side': stack.node_class.NAME,
@@ -305,6 +305,7 @@ def make_measure_func(function, stacks, rounds, cases=((),), nodes=3, count=None
     """
     def measure(options):
         needs = Needs(hosts=nodes, mode='qemu', memory=512, dlm=True, software=SOFTWARE,
+                      reorder=False,
                       disk_size=(count or 1) * filesystems.partition_size(journal=options.journal))
         for number in range(options.rounds or rounds):
             with tempfile.TemporaryDirectory() as directory:
@@ -323,10 +324,8 @@ FAILURE_COLUMNS = {'view': 'view', 'fence': 'fence', 'locks': 'locks', 'replay':
                    'write': 'first', 'write on all': 'last', 'search': 'search'}
 # Each entry of RATIOS is (stack, baseline); the report divides the stack's times by the baseline's.
 EQUAL_BASELINE, DEFAULT_BASELINE = 'corosync, 1000 ms, stock', 'corosync, 3650 ms, stock'
-RATIOS = (('vcs, 1000 ms, stock', EQUAL_BASELINE),
-          ('vcs, 1000 ms, patched', EQUAL_BASELINE),
+RATIOS = (('vcs, 1000 ms, patched', EQUAL_BASELINE),
           ('corosync, 1000 ms, patched', EQUAL_BASELINE),
-          ('vcs, 1000 ms, stock', DEFAULT_BASELINE),
           ('vcs, 1000 ms, patched', DEFAULT_BASELINE))
 LOCK_ROWS = (('locks only', 'ping_pong'), ('locks and data', 'ping_pong -rw'))
 USE_ROWS = (('mount', 'seconds to mount on three nodes in sequence', '.2f'),
@@ -429,10 +428,9 @@ def make_benchmark(name, summary, measure, make_table, chart=None):
     return name, results.Part(summary, measure, report, chart)
 
 
-EQUAL_TIMEOUTS = Stack(Vcs, 'default'), Stack(Corosync, 'test')
-BOTH_DLMS = tuple(stack._replace(dlm=dlm)
-                  for stack in EQUAL_TIMEOUTS for dlm in ('stock', 'patched'))
-LONG_TIMEOUTS = Stack(Vcs, 'virtual'), Stack(Corosync, 'default')
+EQUAL_TIMEOUTS = Stack(Vcs, 'default'), Stack(Corosync, 'test', 'stock')
+BOTH_DLMS = *EQUAL_TIMEOUTS, Stack(Corosync, 'test')
+LONG_TIMEOUTS = Stack(Vcs, 'virtual'), Stack(Corosync, 'default', 'stock')
 MEMBERSHIP_ONLY = Stack(Vcs, 'default'), Stack(RealtimeCorosync, 'default')
 
 PARTS = dict((

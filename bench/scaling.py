@@ -28,11 +28,11 @@ SINGLE_NODE_WORKLOADS = {
 SYNCED_FILES = 2000
 
 
-def measure_recovery(mode, default_nodes, default_rounds, options, patched=()):
+def measure_recovery(mode, default_nodes, default_rounds, options):
     for nodes, count, _ in itertools.product(options.nodes or default_nodes,
                                              options.filesystems or (1, 10, 50),
                                              range(options.rounds or default_rounds)):
-        needs = Needs(mode=mode, patched=patched,
+        needs = Needs(mode=mode, reorder=False,
                       **recovery_timeline.needs(nodes, count, options.journal))
         with Lab(needs, provider=CmanNode) as lab:
             result = recovery_timeline.measure(lab, count, options.journal)
@@ -100,7 +100,7 @@ def time_journal_workloads(lab, journal, room):
 def measure_journal_sizes(_):
     for journal in JOURNAL_SIZES:
         room = JOURNAL_DISK_SIZE - filesystems.partition_size(3, journal, 0)
-        needs = Needs(memory=700, software=(add_gnu_split,),
+        needs = Needs(memory=700, reorder=False, software=(add_gnu_split,),
                       **filesystems.needs(1, 3, journal, room))
         with Lab(needs, provider=CmanNode) as lab:
             yield {'journal': journal, 'seconds': time_journal_workloads(lab, journal, room)}
@@ -117,10 +117,6 @@ PARTS = {
     'scale': results.Part('Recovery of 3 to 16 nodes with 1 to 50 filesystems, in virtual time',
                           functools.partial(measure_recovery, 'virtual', (3, 8, 16), 1),
                           format_recovery_report, draw_timeline),
-    'patched': results.Part('Like "scale", but with the patched DLM',
-                            functools.partial(measure_recovery, 'virtual', (3, 8, 16), 1,
-                                              patched=('dlm',)),
-                            format_recovery_report),
     'native': results.Part('Like "scale", but with 3 nodes and in real time',
                            functools.partial(measure_recovery, 'realtime', (3,), 3),
                            format_recovery_report),

@@ -2,8 +2,8 @@
 """Random node failures under a mix of direct and buffered I/O, verified by fio.
 
 GFS2 holds the lock of a file in the DLM's mode PR for buffered reads, and in CW
-for direct I/O. Before Linux 6.13, a conversion between these modes does not survive the failure of
-the lock's master: with --variant=unpatched, the soak test fails.
+for direct I/O, and a conversion between these modes must survive the failure of the lock's master.
+A victim also syncs one write after another, so that it fails in the middle of a commit.
 """
 
 import os
@@ -34,6 +34,8 @@ COMMON_FILES, OWN_FILES = 6, 2
 # The range of the delay before the first failure. The load phase outlasts the longest delay.
 FAILURE_DELAY_SECONDS = 0.1, 0.5
 READ_LOOPS, READ_PAUSE_MS, WRITE_PAUSE_MS = 2, 25, 150
+# The victim syncs only just before it fails, because each sync costs CPU time.
+SYNC_SECONDS, SYNC_LINES = 0.05, 64
 
 
 class Round:
@@ -101,12 +103,18 @@ class Round:
         since = self.lab.cursor()
         first, *second = self.victims
         self.lab.sleep(self.rng.uniform(*FAILURE_DELAY_SECONDS))
+        for direct in False, True:
+            name = f'{self.created}{"direct" if direct else "buffered"}'
+            self.filesystem.start_writer(first, name, pause_ms=0, count=SYNC_LINES, direct=direct)
+            self.filesystem.wait_writes(name, 1, since)
+        self.lab.sleep(self.rng.uniform(0, SYNC_SECONDS))
         self.lab.hosts[first].kill()
         self.filesystem.cluster.wait_fenced(first, since)
         for victim in second:
             self.wait_random_point_in_recovery(since)
             self.lab.hosts[victim].kill()
             self.filesystem.cluster.wait_fenced(victim, since)
+        assert self.filesystem.verify_synced_writes(self.rewriter, since) >= 2
 
     def execute(self, processes):
         """Run all phases, and remove the victims from `processes` ({node ID: Fio object})."""
@@ -160,7 +168,6 @@ def run_rounds(lab, victims_by_round):
             processes[nodeid] = fio.Fio(lab.hosts[nodeid],
                                         fio_phases_until_node_fails(nodeid, rounds[index:]))
         for nodeid in starting:
-            gfs2.check_loaded_dlm(lab.hosts[nodeid])
             processes[nodeid].wait()
         this_round.execute(processes)
         starting = this_round.victims
@@ -191,9 +198,9 @@ def test_three_failures_cause_no_stale_read(lab):
 
 
 @pytest.mark.release
-@pytest.mark.also(release=['cman-trixie-patched-dlm', 'cman-sid-unpatched'])
+@pytest.mark.also(release=['cman-trixie', 'cman-newest'])
 @pytest.mark.parametrize('batch', range(0, ROUNDS, BATCH))
-def test_soak_causes_no_stale_read(lab, batch):
+def test_soak_causes_no_stale_read_and_loses_no_write(lab, batch):
     """Run ROUNDS node failures, with a new filesystem for each batch."""
     lab.rng.seed(lab.seed + batch)
     run_rounds(lab, pick_random_victims(lab, min(BATCH, ROUNDS - batch)))

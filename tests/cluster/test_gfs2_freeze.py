@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""fsfreeze or a hung disk blocks the journal recovery after a node failure."""
+"""fsfreeze or a hung disk overlaps the journal recovery after a node failure."""
 
 import signal
 
 import pytest
 
+from lab import nbdlog
 from stack import gfs2
 from stack.cluster import Cluster
 
@@ -49,59 +50,79 @@ def fail_node_3(filesystem, survivors=(1, 2)):
     filesystem.lab.hosts[3].kill()
 
 
-@pytest.fixture
-def skip_if_freeze_spins(lab):
-    """Skip the test if fsfreeze would spin, because a busy loop in a host stops virtual time."""
-    if gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
-        pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
-
-
 def wait_for_replaying_node(lab, since):
     return lab.wait_for('Looking at journal', None, 'kernel', since).nodeid
 
 
-@pytest.mark.parametrize('mounted', [pytest.param([1, 3], id='one-survivor'),
-                                     pytest.param([1, 2, 3], id='two-survivors',
-                                                  marks=pytest.mark.slow)])
-@pytest.mark.usefixtures('skip_if_freeze_spins')
-def test_freeze_between_node_failure_and_recovery_causes_no_eviction(lab, mounted):
-    """GFS2 would deadlock if the node that runs fsfreeze also replayed the journal."""
-    filesystem = start_and_mount_gfs2(lab, *mounted)
-    filesystem.start_shared_writers(*mounted)
-    fail_node_3(filesystem, mounted[:-1])
-    lab.sleep(0.5)
-    lab.hosts[1].run(FREEZE, RECOVERY_SECONDS)
-    lab.hosts[1].run(THAW)
-    for nodeid in mounted[:-1]:
+def check_freeze_completes(filesystem, freeze, freezer, survivors):
+    """Verify that the frozen filesystem is not written to, and that it works after the thaw."""
+    lab = filesystem.lab
+    freeze.result(RECOVERY_SECONDS)
+    frozen = len(lab.disk.records())
+    lab.sleep(2)
+    assert not [record for record in lab.disk.records()[frozen:] if record.type == nbdlog.WRITE]
+    lab.hosts[freezer].run(THAW)
+    for nodeid in survivors:
         filesystem.wait_writes(f'sharer{nodeid}', 3)
     filesystem.verify_synced_writes(1)
     assert fence_targets(lab) == {3}
-    filesystem.stop_writers(1, 2)
-    filesystem.unmount(*mounted[:-1])
+    filesystem.stop_writers(*survivors)
+    filesystem.unmount(*survivors)
     filesystem.fsck()
 
 
-@pytest.mark.release
-@pytest.mark.lab(mode='qemu', cpus=2)
-def test_node_whose_freeze_spins_after_recovery_is_reported_and_evicted(lab):
-    """GFS2 spins on one CPU of node 1, while the other CPU keeps sending heartbeats."""
-    if not gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
-        pytest.skip('this kernel completes the freeze')
-    # Node 2 has enough votes to keep quorum on its own.
-    filesystem = start_and_mount_gfs2(lab, votes={2: 3})
+@pytest.mark.slow
+@pytest.mark.lab(any_manager=True)
+@pytest.mark.parametrize('survivors', [[1], [1, 2]], ids=['one-survivor', 'two-survivors'])
+def test_freeze_between_node_failure_and_recovery_completes(lab, survivors):
+    filesystem = start_and_mount_gfs2(lab, *survivors, 3)
+    filesystem.start_shared_writers(*survivors, 3)
+    fail_node_3(filesystem, survivors)
+    lab.sleep(0.5)
+    check_freeze_completes(filesystem, lab.hosts[1].start(FREEZE), 1, survivors)
+
+
+@pytest.mark.lab(any_manager=True, fix='while-a-freeze-is-waiting')
+def test_freeze_on_the_replaying_node_completes(lab):
+    filesystem = start_and_mount_gfs2(lab)
     filesystem.start_shared_writers()
-    lab.hosts[1].expect_exit(ignore_after='original: gfs2_do_thaw')
-    lab.hosts[1].run('dmesg -n 1')
     since = lab.cursor()
     fail_node_3(filesystem)
-    lab.hosts[1].start(FREEZE)
-    if wait_for_replaying_node(lab, since) != 1:
-        pytest.skip('node 2 recovered the journal first, so the freeze completes')
-    gfs2.wait_fault_reported(filesystem.cluster.select([2]), 'deadlock:1', lab.now() + 30)
-    filesystem.cluster.wait_fenced(1, since)
-    filesystem.wait_writes('sharer2', 3)
-    filesystem.verify_synced_writes(2)
-    assert fence_targets(lab) == {1, 3}
+    replayer = wait_for_replaying_node(lab, since)
+    check_freeze_completes(filesystem, lab.hosts[replayer].start(FREEZE), replayer, [1, 2])
+
+
+@pytest.mark.slow
+@pytest.mark.lab(any_manager=True, fix='freeze-glock-twice')
+def test_freeze_that_finds_a_dirty_journal_tries_again(lab):
+    """Nothing writes, so the freeze gets as far as the journals while the replay is held up."""
+    cluster = start_cluster(lab, None)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    journal = gfs2.find_journals(lab.disk)[2]
+    filesystem.mount()
+    for host in lab.hosts.values():
+        host.forbid_message('original: ')
+    # Let each node cache the glocks of all journals.
+    for host in lab.hosts.values():
+        host.run(FREEZE)
+        host.run(THAW)
+    since = lab.cursor()
+    fail_node_3(filesystem)
+    for nodeid in 1, 2:
+        lab.disk.hold(nodeid, journal, gfs2.JOURNAL_BYTES)
+    replayer = lab.wait_for('Replaying journal', None, 'kernel', since).nodeid
+    freezer = 3 - replayer
+    lab.disk.release(freezer)
+    freeze = lab.hosts[freezer].start(FREEZE)
+    lab.sleep(1)
+    lab.disk.release(replayer)
+    freeze.result(10)
+    assert lab.events.find('waiting for recovery before freeze', freezer, 'kernel', since)
+    lab.hosts[freezer].run(THAW)
+    filesystem.write_on_all([1, 2])
+    filesystem.verify_synced_writes(1)
+    assert fence_targets(lab) == {3}
 
 
 @pytest.mark.slow
@@ -123,77 +144,6 @@ def test_filesystem_frozen_before_a_failure_is_reported_and_stays_frozen(lab):
         gfs2.wait_reported(cluster[nodeid], 'status', 'waiting for +nothing', REPORT_SECONDS)
     assert fence_targets(lab) == {3}
     filesystem.finish(1, 2)
-
-
-def freeze_during_replay(filesystem):
-    """Kill node 3, and deadlock the node that replays its journal by freezing the filesystem.
-
-    Return the ID of the deadlocked node, and that of the other survivor.
-    """
-    cluster, lab = filesystem.cluster, filesystem.lab
-    since = lab.cursor()
-    fail_node_3(filesystem)
-    replayer = wait_for_replaying_node(lab, since)
-    lab.hosts[replayer].start(FREEZE)
-    # In real time, the journal replay may start before fsfreeze does. Skip the test in that case.
-    if lab.mode != 'virtual' and lab.wait_for('(Replaying journal)|fsfreeze has deadlocked',
-                                              replayer, since=since).match[1]:
-        pytest.skip('the replay began before the freeze')
-    # wait_fault_reported() runs "vcsctl check" on the first node in the list. Put the other
-    # survivor first, because the replayer may be fenced during the check.
-    gfs2.wait_fault_reported(cluster.select([3 - replayer, replayer]), f'deadlock:{replayer}',
-                             lab.now() + REPORT_SECONDS)
-    return replayer, 3 - replayer
-
-
-@pytest.mark.slow
-@pytest.mark.lab(hosts=4)
-@pytest.mark.usefixtures('skip_if_freeze_spins')
-def test_node_that_freezes_during_its_replay_is_evicted(lab):
-    # Node 4 has enough votes to keep quorum when two other nodes fail.
-    filesystem = start_and_mount_gfs2(lab, 1, 2, 3, votes={4: 3})
-    since = lab.cursor()
-    replayer, survivor = freeze_during_replay(filesystem)
-    began = lab.events.find('Looking at journal', source='kernel', since=since)[0].time
-    filesystem.cluster.wait_fenced(replayer, since)
-    filesystem.write_on_all([survivor])
-    assert lab.meets_time_limit(lab.now() - began, CALLBACK_TIMEOUT + REPORT_SECONDS)
-    filesystem.verify_synced_writes(survivor)
-    assert fence_targets(lab) == {3, replayer}
-    assert 'fsfreeze' in filesystem.cluster[survivor].vcsctl('fence list -a')[1]
-
-
-@pytest.mark.release
-@pytest.mark.usefixtures('skip_if_freeze_spins')
-def test_deadlocked_node_reboots_itself_if_no_other_node_uses_the_dlm(lab):
-    # Node 2 has enough votes to keep quorum on its own.
-    filesystem = start_and_mount_gfs2(lab, 1, 3, votes={2: 3})
-    since = lab.cursor()
-    fail_node_3(filesystem, [1])
-    wait_for_replaying_node(lab, since)
-    lab.hosts[1].expect_exit()
-    lab.hosts[1].start(FREEZE)
-    lab.wait_for('fsfreeze has deadlocked', 1, 'dlmd', since,
-                 timeout=CALLBACK_TIMEOUT + REPORT_SECONDS)
-    filesystem.cluster.wait_fenced(1, since)
-    filesystem.mount(2)
-    filesystem.write_on_all([2])
-
-
-@pytest.mark.slow
-@pytest.mark.usefixtures('skip_if_freeze_spins')
-def test_deadlocked_node_is_evicted_once_quorum_allows_it(lab):
-    filesystem = start_and_mount_gfs2(lab)
-    filesystem.start_shared_writers()
-    since = lab.cursor()
-    replayer, survivor = freeze_during_replay(filesystem)
-    lab.sleep(2 * CALLBACK_TIMEOUT)
-    assert fence_targets(lab) == {3}
-
-    filesystem.rejoin(3, mount=False)
-    filesystem.cluster.wait_fenced(replayer, since, REPORT_SECONDS)
-    filesystem.write_on_all([survivor])
-    filesystem.verify_synced_writes(survivor)
 
 
 @pytest.mark.slow
@@ -295,7 +245,6 @@ def test_second_dlm_recovery_waits_for_a_running_gfs2_replay(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-@pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_freeze_during_a_slow_replay_of_another_filesystem_causes_no_eviction(lab):
     """A freeze that waits for the replay of another filesystem looks like a deadlock.
 
@@ -323,36 +272,6 @@ def test_freeze_during_a_slow_replay_of_another_filesystem_causes_no_eviction(la
     lab.hosts[1].run(THAW)
     assert frozen.verify_synced_writes(2) == slow.verify_synced_writes(1) == 1
     assert fence_targets(lab) == {3, 4}
-
-
-@pytest.mark.slow
-@pytest.mark.lab(hosts=5)
-@pytest.mark.usefixtures('skip_if_freeze_spins')
-def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
-    """After a second node failure, vcs-dlmd waits for a replay that fsfreeze has deadlocked."""
-    # Node 5 keeps quorum on its own. Node 4 mounts read-only, so it cannot replay the journal.
-    frozen, busy = gfs2.make_two_filesystems(start_cluster(lab, votes={5: 5}))
-    frozen.mount(1, 2, 3)
-    frozen.start_mount(4, 'ro').result(120)
-    busy.mount(1, 2)
-    since = lab.cursor()
-    fail_node_3(frozen)
-    replayer = wait_for_replaying_node(lab, since)
-    survivor = 3 - replayer
-    lab.hosts[replayer].start(FREEZE)
-    # Keep a write pending on the busy filesystem, in its first block, which GFS2 does not use.
-    lab.disk.hold(replayer, lab.disk.size // 2, BLOCK_BYTES)
-    lab.hosts[replayer].start(f'exec dd if=/dev/zero of={busy.device} bs=4k count=1 oflag=direct')
-    lab.poll(lambda: lab.disk.held_writes(replayer), what='a write to the second disk')
-    lab.hosts[4].kill()
-    lab.wait_for(r'gfs: replayed \d+ journal', replayer, 'dlmd', since)
-
-    lab.wait_for('fence required: fsfreeze', survivor, 'kernel', since,
-                 timeout=CALLBACK_TIMEOUT + REPORT_SECONDS)
-    lab.disk.release(replayer)
-    frozen.write_on_all([survivor])
-    frozen.verify_synced_writes(survivor)
-    assert fence_targets(lab) == {3, 4, replayer}
 
 
 @pytest.mark.slow

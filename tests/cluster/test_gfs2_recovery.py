@@ -301,10 +301,10 @@ def test_survivors_recover_a_journal_that_was_added_after_they_mounted(lab):
     filesystem.mount(3)
     filesystem.write_on_all()
 
-    # The other nodes must replay the added journal after a withdrawal of node 3, too.
+    # The other nodes must replay the added journal after a disk error on node 3, too.
     lab.hosts[3].run(f'rm -r {gfs2.MOUNT_POINT}/of3')
     filesystem.create_file_only_in_journal(3)
-    gfs2.expect_withdrawal(lab.hosts[3])
+    gfs2.expect_panic(lab.hosts[3])
     lab.disk.block(3)
     since = lab.cursor()
     lab.hosts[3].start(f'echo more >{gfs2.MOUNT_POINT}/of3/more; sync')

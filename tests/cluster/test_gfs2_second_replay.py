@@ -18,7 +18,7 @@ def delay_marking_journal_clean(lab):
     cluster = Cluster(lab, votes={4: 2})
     cluster.form()
     gfs2.start_dlmd(cluster)
-    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC)
+    filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
     journal = gfs2.find_journals(lab.disk)[2]
     filesystem.mount(1, 2, 3)
@@ -54,17 +54,6 @@ def verify_after_replay_of_all_journals(filesystem, nodeid):
     assert filesystem.verify_synced_writes(nodeid) == 21
 
 
-def test_journal_is_marked_clean_if_the_replaying_node_fails(lab):
-    filesystem, replayer, other = delay_marking_journal_clean(lab)
-    writer = start_writer_in_replayed_directory(filesystem, other)
-    # The patched GFS2 blocks the writer until the delayed log header has been written.
-    if 'gfs2' not in lab.hosts[replayer].patched:
-        writer.result()
-    drop_delayed_write_and_kill_node(filesystem.cluster, replayer)
-    writer.result()
-    verify_after_replay_of_all_journals(filesystem, other)
-
-
 @pytest.mark.slow
 def test_no_node_takes_over_a_journal_while_its_log_header_is_in_flight(lab):
     filesystem, replayer, other = delay_marking_journal_clean(lab)
@@ -97,9 +86,8 @@ def test_node_that_cannot_open_the_disk_warns_and_does_not_block_the_next_mount(
     verify_after_replay_of_all_journals(filesystem, 3)
 
 
-@pytest.mark.slow
-@pytest.mark.lab(any_manager=True)
-def test_patched_gfs2_resumes_only_after_the_journal_is_marked_clean(lab):
+@pytest.mark.lab(any_manager=True, fix='marks-a-journal-clean')
+def test_gfs2_resumes_only_after_the_journal_is_marked_clean(lab):
     filesystem, replayer, other = delay_marking_journal_clean(lab)
     writer = start_writer_in_replayed_directory(filesystem, other)
     # The writer must not continue, so there is no event to wait for.

@@ -642,36 +642,22 @@ class MappedFilesystem(filesystems.Filesystems):
             'dmsetup --noudevsync --noflush --nolockfs resume san1')
 
 
-def check_storage_failure(lab, hosts, fault):
+@pytest.mark.release
+@pytest.mark.lab(software=(libvirt.add_libvirt, initramfs.packaged_programs('iscsi', 'dmsetup')))
+def test_guest_fails_over_when_its_host_loses_storage(lab):
+    hosts = Hypervisors(lab, MappedFilesystem)
     hosts.add(3, 'web')
     hosts.wait_state('web', 'running')
     assert 'FAIL' not in run_vcsctl_check_for_guests(hosts, 1)
-    for host in lab.hosts.values():
-        host.allow('withdraw')
-    lab.hosts[3].allow('I/O error|gfs2')
+    gfs2.expect_panic(lab.hosts[3])
     hosts.filesystems.expect_failure(3)
-    if fault == 'withdrawal':
-        gfs2.start_withdrawal(lab.hosts[3], 'fs1')
-    else:
-        hosts.filesystems.fail_all_paths(3)
-    # A reboot of the host would also cause a failover, so check that the guest stops while the host
-    # is still up.
-    lab.poll(lambda: (entry := hosts.guests(1)['web'])['host'] != 3 or entry['state'] != 'running',
-             libvirt.TIMEOUT, 'guest "web" to stop running on node 3')
-    assert lab.hosts[3].state == 'up', 'guest "web" was listed as running until its host rebooted'
+    hosts.filesystems.fail_all_paths(3)
     hosts.wait_count('web', [1, 2], run=2)
     assert hosts.wait_state('web', 'running', '^$')['host'] != 3
     assert ('FAIL  guests    node 3 cannot host guests' in
             lab.hosts[1].try_run('vcsctl check lab')[1] or lab.hosts[3].state != 'up')
     assert hosts.wait_count('web', count=8).run == 2
     hosts.verify_guest_writes()
-
-
-@pytest.mark.release
-@pytest.mark.lab(software=(libvirt.add_libvirt, initramfs.packaged_programs('iscsi', 'dmsetup')))
-@pytest.mark.parametrize('fault', ['withdrawal', 'lost disk'])
-def test_guest_fails_over_when_its_host_loses_storage(lab, fault):
-    check_storage_failure(lab, Hypervisors(lab, MappedFilesystem), fault)
 
 
 @pytest.mark.release

@@ -139,6 +139,7 @@ def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(disk_size=64)
+@pytest.mark.lab(fix='copy-of-the-disk')
 def test_copy_of_the_disk_is_refused(lab):
     """The copy is refused even though it is identical to the original disk (safety.rst, D4)."""
     cluster, message = Cluster(lab), 'loop0 is not the disk that the other nodes have mounted'
@@ -282,6 +283,7 @@ def test_no_replay_for_a_node_that_fails_before_it_has_a_journal(lab):
 
 
 @pytest.mark.release
+@pytest.mark.lab(fix='result-of-a-spectator')
 def test_spectator_in_the_first_slot_resumes_after_a_failure(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
@@ -377,6 +379,7 @@ def test_unmounting_node_does_not_report_an_added_journal_as_replayed(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(providers=['cman'], portable=False, mode='qemu', cpus=2)
+@pytest.mark.lab(fix='frozen-during-the-thaw')
 def test_lock_that_is_granted_during_the_thaw_does_not_stay_frozen(lab):
     cluster, host = Cluster(lab), lab.hosts[1]
     host.use_kernel_patch('gfs2', 'reply-during-thaw')

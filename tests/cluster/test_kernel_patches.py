@@ -1,15 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The patches in patches/linux. --variant=unpatched runs these tests without them."""
-
-import signal
+"""The patches in patches/linux. --variant=reverted runs each test without its patch."""
 
 import pytest
 
-from lab import patched
 from stack import gfs2, san
 from stack.cluster import Cluster
 from stack.corosync import CorosyncNode, start_dlm_controld
-from stack.debian import guide
 
 pytestmark = pytest.mark.slow
 
@@ -17,9 +13,8 @@ with_vcs_dlmd = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
 # For kernel bugs that show only with dlm_controld, because vcs-dlmd works around them.
 with_dlm_controld = pytest.mark.lab(
     **gfs2.NEEDS | {'software': (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE)}, providers=[])
-# For the use-after-free bugs in GFS2.
-with_kasan = pytest.mark.lab(kernel='uml-debug', portable=False,
-                             any_manager=True)
+# For the use-after-free bug in GFS2.
+with_kasan = pytest.mark.lab(kernel='uml-debug', portable=False, any_manager=True)
 # Use QEMU: device-mapper and LIO are replaceable modules only in Debian's kernels.
 with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
 
@@ -62,6 +57,7 @@ def read_first_letters(host, names, direct=False):
 @with_vcs_dlmd
 @pytest.mark.parametrize('new_master', ['reader', 'either survivor'])
 @pytest.mark.lab(any_manager=True)
+@pytest.mark.lab(fix='keep-the-granted-mode')
 def test_direct_io_lock_conversion_survives_a_failure_of_the_lock_master(lab, new_master):
     """Node 3 is the master of all locks, and fails before node 1 converts its locks."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
@@ -138,6 +134,7 @@ def fail_master_of_queued_conversions(lab, names):
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4)
 @pytest.mark.lab(any_manager=True)
+@pytest.mark.lab(fix='order-the-convert-queue')
 def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start(journals=4)
     for job in fail_master_of_queued_conversions(lab, [f'f{i}' for i in range(12)]).values():
@@ -146,31 +143,10 @@ def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(hosts=4, portable=False)
-def test_deadlock_of_the_stock_dlm_is_reported_until_the_master_is_fenced(lab):
-    # Nodes 2 and 3 keep quorum on their own.
-    cluster = Cluster(lab, votes={3: 2})
-    filesystem = gfs2.Gfs2(cluster).start(journals=4)
-    since = lab.cursor()
-    jobs = fail_master_of_queued_conversions(lab, [f'f{i}' for i in range(12)])
-    lab.wait_for('pending deadlock', 1, 'kernel', since)
-    # Reload vcs-dlmd once before it has read the kernel's deadlock message, and once afterwards.
-    for _ in range(2):
-        gfs2.reload_dlmd(cluster[1])
-        gfs2.wait_fault_reported(cluster.select([1, 2, 3]), 'dlm-deadlock:1', lab.now() + 5)
-
-    lab.hosts[1].expect_exit()
-    cluster[2].host.run('vcsctl fence node 1 --yes')
-    jobs[2].result()
-    gfs2.wait_reported(cluster[2], 'status', 'waiting for +nothing')
-    filesystem.finish(2, 3)
-
-
-@with_vcs_dlmd
 @pytest.mark.lab(hosts=5)
 @pytest.mark.lab(any_manager=True)
+@pytest.mark.lab(fix='do-not-demote')
 def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
-    """The stock DLM has this bug since Linux 6.13: use --variant=sid-unpatched to see it."""
     filesystem = gfs2.Gfs2(Cluster(lab, agent_timeout=2)).start(journals=5)
     # Node 1 coordinates the recovery. It never locks the files, so it cannot become their master.
     _, writer, holder, converter, master = lab.hosts.values()
@@ -222,6 +198,7 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
 
 
 @with_dlm_controld
+@pytest.mark.lab(fix='report-the-slot')
 def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
     # Free journal 0. Otherwise the next mount on node 3 would take node 1's journal and replay it.
     filesystem = mount_gfs2_with_dlm_controld(lab, 3, 1, 2)
@@ -260,6 +237,7 @@ def test_dlm_reports_no_slot_for_a_node_that_fails_before_it_has_one(lab):
 @with_vcs_dlmd
 @pytest.mark.lab(portable=False)
 @pytest.mark.lab(any_manager=True)
+@pytest.mark.lab(fix='poll-sooner')
 def test_dlm_recovery_takes_milliseconds(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
@@ -276,67 +254,20 @@ def test_dlm_recovery_takes_milliseconds(lab):
 
 
 @with_vcs_dlmd
+@pytest.mark.lab(fix='return-the-error')
 def test_failed_start_of_a_lockspace_is_reported(lab):
     """Starting a lockspace that is already running must return an error."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
     status, output = lab.hosts[1].try_run('echo 1 | dd of=/sys/kernel/dlm/gfs/control')
     assert status and 'Invalid argument' in output
-    assert lab.hosts[1].read('/sys/module/dlm/version') == 'vcs2'
     filesystem.write_on_all([1, 2])
 
 
-def switch_dlm(filesystem, nodeid, module):
-    """Switch a node to another DLM module, and return that module's version.
-
-    This follows the manual, with the lab's equivalents of systemctl and mount.
-    """
-    (_, _, unload, _, _), *_ = guide('admin/patched-dlm.rst', 'Switching a node')
-    node, = filesystem.cluster.select([nodeid])
-    node.host.put(patched.installed_path(node.host.kernel, 'dlm'), module)
-    filesystem.stop_writers(nodeid)
-    filesystem.unmount(nodeid)
-    node.dlmd.kill(signal.SIGTERM)
-    node.dlmd.result()
-    node.host.run(unload)
-    gfs2.start_dlmd(filesystem.cluster, nodeid)
-    filesystem.mount(nodeid)
-    return node.host.try_run('cat /sys/module/dlm/version 2>/dev/null')[1]
-
-
 @with_vcs_dlmd
-@pytest.mark.lab(portable=False)
-def test_rolling_switch_to_the_patched_dlm_does_not_interrupt_writes(lab):
-    """Each node switches to the patched DLM, and one switches back, while the others write."""
-    filesystem = gfs2.Gfs2(Cluster(lab)).start()
-    modules = {'vcs2': patched.build(lab.kernel, 'dlm'),
-               '': next(lab.kernel.module_directory().rglob('dlm.ko')).read_bytes()}
-    filesystem.start_shared_writers()
-    writers = {nodeid: f'sharer{nodeid}' for nodeid in lab.nodeids}
-    since = lab.cursor()
-
-    for step, (nodeid, version) in enumerate([(1, 'vcs2'), (2, 'vcs2'), (3, 'vcs2'), (1, '')]):
-        start = lab.now()
-        assert switch_dlm(filesystem, nodeid, modules[version]) == version
-        writers[nodeid] = f'switched{step}'
-        filesystem.start_writer(nodeid, writers[nodeid], 'shared', pause_ms=200)
-        for writer in writers.values():
-            filesystem.wait_writes(writer, 2)
-        for other in writers.keys() - {nodeid}:
-            assert lab.meets_time_limit(filesystem.longest_stall(writers[other], start), 2)
-
-    assert not lab.events.find('member-(failed|left)', source='kernel', since=since)
-    filesystem.stop_writers()
-    assert filesystem.verify_synced_writes(1)
-    filesystem.finish(fsck=True)
-
-
-@with_dlm_controld
-@pytest.mark.lab(portable=False)
+@pytest.mark.lab(portable=False, kernel_dlm=True)
+@pytest.mark.lab(fix='retry-a-busy-journal')
 def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
-    # vcs-gfs2-dkms leaves this patch out.
-    for host in lab.hosts.values():
-        host.use_kernel_patch('gfs2')
-    filesystem = mount_gfs2_with_dlm_controld(lab)
+    filesystem = gfs2.Gfs2(Cluster(lab)).start()
     filesystem.create_file_only_in_journal(3)
 
     # Hold the writes, so that one survivor is still replaying when the other finds the journal
@@ -372,7 +303,7 @@ def make_control_lock_value_stale(cluster, journals=4, mkfs_options=''):
     filesystem.mount(3, 4)
     filesystem.create_file_only_in_journal(4)
 
-    # Delay the end of the DLM recovery, because the patched DLM would finish before the lab can
+    # Delay the end of the DLM recovery, because the DLM would finish before the lab can
     # react. The setting matters only with dlm_controld: vcs-dlmd sets its own delay.
     lab.hosts[3].try_run(f'echo 50 >/sys/kernel/dlm/{filesystem.name}/recover_done_delay_ms')
 
@@ -409,6 +340,7 @@ def evict_master_of_control_lock(cluster, port):
 
 @with_dlm_controld
 @pytest.mark.lab(hosts=4, portable=False)
+@pytest.mark.lab(fix='control-lock-is-remastered')
 def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(lab):
     # Nodes 1 and 3 keep quorum on their own.
     cluster = Cluster(lab, node_class=CorosyncNode, votes={3: 2})
@@ -421,7 +353,6 @@ def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, portable=False, any_manager=True)
 def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
-    """The stock GFS2 forgets the journal. vcs-dlmd works around that; vcs_dlm has a GFS2 patch."""
     cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
     cluster.form()
     gfs2.start_dlmd(cluster)
@@ -510,6 +441,7 @@ def test_recovery_waits_if_no_dlmd_can_replay_a_journal_that_gfs2_lost_track_of(
 
 @with_vcs_dlmd
 @with_kasan
+@pytest.mark.lab(fix='during-an-unmount')
 def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
     """Node 2 fails during the unmount of node 1."""
     cluster = Cluster(lab)
@@ -535,15 +467,14 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
 
 
 @with_vcs_dlmd
-def test_write_during_a_thaw_causes_no_withdrawal(lab):
+@pytest.mark.lab(fix='clear-the-frozen-state')
+def test_write_during_a_thaw_causes_no_error(lab):
     for host in lab.hosts.values():
         host.use_kernel_patch('gfs2', 'slow-thaw')
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     filesystem.start_shared_writers()
-    since = lab.cursor()
     lab.hosts[1].run(f'fsfreeze --freeze {gfs2.MOUNT_POINT} && sleep 1 && '
                      f'fsfreeze --unfreeze {gfs2.MOUNT_POINT}')
-    assert not lab.events.find('withdraw', source='kernel', since=since)
     for nodeid in lab.nodeids:
         filesystem.wait_writes(f'sharer{nodeid}', 10)
     filesystem.finish()
@@ -551,6 +482,7 @@ def test_write_during_a_thaw_causes_no_withdrawal(lab):
 
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=2)
+@pytest.mark.lab(fix='serialize-the-searches')
 def test_freeze_during_a_journal_head_search_causes_no_oops(lab):
     cluster = Cluster(lab)
     node = cluster[1]
@@ -562,20 +494,6 @@ def test_freeze_during_a_journal_head_search_causes_no_oops(lab):
     node.host.run(f'fsfreeze --freeze {gfs2.MOUNT_POINT} && fsfreeze --unfreeze {gfs2.MOUNT_POINT}')
     node.wait_kernel_message('jid=1: Done', since)
     filesystem.write_on_all([1])
-
-
-@with_vcs_dlmd
-@with_kasan
-@pytest.mark.lab(any_manager=False)
-def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
-    if not lab.kernel.release.startswith(('6.1.', '6.12.')):
-        pytest.skip('a withdrawal no longer waits for the recovery of its journal')
-    cluster = gfs2.Gfs2(Cluster(lab)).start(1, 2).cluster
-    since = lab.cursor()
-    # Keep vcs-dlmd from interrupting the withdrawal.
-    cluster[2].dlmd.kill(signal.SIGSTOP)
-    lab.hosts[2].start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
-    cluster[2].wait_kernel_message('Journal recovery complete', since)
 
 
 def connect_two_initiators(lab, holder_key):

@@ -172,7 +172,7 @@ def inject_faults_during_recovery(cluster, fault, nr_reloads):
         lab.wait_for(r'dlm_recover \d+$', None, 'kernel', since)
         lab.sleep(rng.uniform(0, 0.006))
     else:
-        # After this message, the patched DLM delays the journal replay on all survivors but one.
+        # After this message, the DLM delays the journal replay on all survivors but one.
         lab.wait_for(r'dlm_recover \d+ generation \d+ done', None, 'kernel', since)
         if fault == 'hung disk':
             lab.disk.hold(second)
@@ -194,10 +194,10 @@ def inject_faults_during_recovery(cluster, fault, nr_reloads):
 
 @pytest.mark.release
 @pytest.mark.lab(**filesystems.needs(3, nodes=5) | {'disk_log': True}, **CMAN_ONLY,
-                 software=gfs2.NEEDS['software'], patched_on=(1, 2, 3, 5))
+                 software=gfs2.NEEDS['software'])
 @pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
 def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
-    """Run ROUNDS recoveries on a mix of stock and patched DLMs, in batches of twenty."""
+    """Run ROUNDS recoveries, in batches of twenty."""
     lab.rng.seed(lab.seed + batch)
     cluster = Cluster(lab)
     mounts = Filesystems(cluster, 3).mkfs()
@@ -212,8 +212,6 @@ def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
         # Verify before the victims mount again. Those mounts would replay any journal that the
         # recovery has missed, and so hide the bug.
         mounts.verify_synced_writes(lab.rng.choice(survivors))
-        for victim in victims:
-            lab.hosts[victim].patched = ('dlm',) if lab.rng.random() < 0.75 else ()
     mounts.unmount(*survivors)
     for number in mounts.numbers:
         gfs2.Gfs2(cluster, device=f'{mounts.device}{number}').fsck(survivors[0])

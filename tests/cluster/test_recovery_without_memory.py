@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The kernel patches that let a recovery survive failed allocations.
-
---variant=unpatched runs these tests without them.
-"""
+"""The kernel patches that let a recovery survive failed allocations."""
 
 import pytest
 
@@ -11,8 +8,7 @@ from stack.cluster import Cluster
 from stack.gfs2 import MOUNT_POINT
 
 pytestmark = [pytest.mark.release,
-              pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False,
-                              any_manager=True)]
+              pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False, any_manager=True)]
 
 # Types of the DLM's recovery messages.
 RCOM_LOOKUP, RCOM_LOCK = 3, 4
@@ -66,6 +62,7 @@ def assert_files_coherent(filesystem):
         assert hosts[reader].run(f'cat {MOUNT_POINT}/a*').split() == [f'by{writer}'] * 40
 
 
+@pytest.mark.lab(fix='survive-allocation-failures')
 def test_recovery_survives_a_failed_allocation_in_each_step(lab):
     install_patched_module(lab, 'dlm', 'recovery-without-memory')
     filesystem = gfs2.Gfs2(Cluster(lab)).start(3, 1)
@@ -93,46 +90,6 @@ def test_recovery_ignores_duplicate_replies(lab):
     for message in 'second reply for a lock', 'dlm_recover_master_reply no id':
         assert lab.events.find(message, since=since)
     filesystem.finish(1, 2)
-
-
-@pytest.mark.lab(patched_on=(2, 3), any_manager=False)
-def test_recovery_resends_a_lock_for_which_an_unpatched_master_had_no_memory(lab):
-    """Node 1 passes each recovery barrier first, and so becomes the master of the shared locks."""
-    filesystem = start_with_faulty_dlm(lab, 3, 1, 2)
-    set_dlm_fault_parameters(lab, 1, message=RCOM_LOCK, round=-1)
-    since = lab.cursor()
-    lab.hosts[3].kill()
-    filesystem.cluster[1].wait_kernel_message('dlm_recover_master_copy .* error -12', since, 120)
-    set_dlm_fault_parameters(lab, 1, round=0)
-    assert_locks_recovered(filesystem, since)
-    filesystem.finish(1, 2)
-
-
-@pytest.mark.lab(patched_on=(1, 3), any_manager=False)
-@pytest.mark.parametrize('message, request_name', [(RCOM_LOOKUP, 'lookup'), (RCOM_LOCK, 'lock')])
-def test_unpatched_node_waits_if_patched_node_cannot_allocate_reply(lab, message, request_name):
-    """The unpatched node 2 would misinterpret an error reply, so node 1 does not reply.
-
-    Node 2 does not resend its request, so it waits until node 1 is fenced.
-    """
-    install_patched_module(lab, 'dlm', 'recovery-without-memory')
-    cluster = Cluster(lab, votes={2: 3})
-    filesystem = gfs2.Gfs2(cluster).start(3, 1, 2)
-    create_locks_mastered_by(filesystem, 3)
-    set_dlm_fault_parameters(lab, 1, message=message, round=-1)
-    since = lab.cursor()
-    lab.hosts[3].kill()
-    cluster[1].wait_kernel_message(rf'waiting for memory \({request_name} from 2\)', since, 120)
-    set_dlm_fault_parameters(lab, 1, round=0)
-    cluster[2].wait_kernel_message('listener dlm:gfs has been starting for more than', since, 300)
-    gfs2.wait_reported(cluster[2], 'status', r'waiting for +start\b')
-    assert not lab.events.find(r'recover generation \d+ done', since=since)
-
-    lab.hosts[1].expect_exit()
-    lab.hosts[2].run('vcsctl fence node 1 --yes')
-    assert filesystem.verify_synced_writes(2) == 1
-    filesystem.write_on_all([2])
-    filesystem.finish(2)
 
 
 @pytest.mark.lab(hosts=5)
@@ -169,6 +126,7 @@ def test_second_node_failure_aborts_a_recovery_that_waits_for_memory(lab, place,
     filesystem.finish(1, 2)
 
 
+@pytest.mark.lab(fix='journal-for-lack-of-memory')
 def test_journal_is_replayed_although_allocations_failed_when_its_node_joined(lab):
     install_patched_module(lab, 'gfs2', 'journal-arrays-without-memory')
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)

@@ -263,16 +263,6 @@ def filesystem_frozen(site):
     site.lab.hosts[2].run(f'exec fsfreeze --freeze {gfs2.MOUNT_POINT}')
 
 
-@fault(r'deadlock:\d|frozen:\d|journals', tier='release', stalls=False)
-def filesystem_frozen_during_recovery(site):
-    if gfs2.spins_in_freeze_after_recovery(site.lab.hosts[1]):
-        pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
-    since = site.lab.cursor()
-    site.fail_node()
-    replayer = site.lab.wait_for('Looking at journal', None, 'kernel', since).nodeid
-    site.lab.hosts[replayer].start(f'exec fsfreeze --freeze {gfs2.MOUNT_POINT}')
-
-
 @fault('disk:3', tier='check')
 def disk_hangs(site):
     site.hang_disk(3)
@@ -286,15 +276,8 @@ def disk_hangs_during_recovery(site):
 
 @fault('daemon:3|client|heartbeat:3|fence:3|journals', tier='release', seconds=25)
 def disk_lost(site):
-    gfs2.expect_withdrawal(site.lab.hosts[3])
+    gfs2.expect_panic(site.lab.hosts[3])
     site.lab.disk.block(3)
-
-
-@fault('daemon:3|disk:3|client|journals')
-def withdrawal_hangs(site):
-    site.hang_disk(3)
-    site.check_stall_reports(1)
-    gfs2.start_withdrawal(site.lab.hosts[3])
 
 
 @fault('stop:1|stop|daemon:1', seconds=7)

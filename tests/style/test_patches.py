@@ -2,6 +2,7 @@
 """The kernel patches in patches/linux apply to Debian's kernels, compile, and pass checkpatch."""
 
 import pathlib
+import re
 import shutil
 
 import pytest
@@ -9,14 +10,12 @@ import pytest
 import support
 from lab import patched
 from style.files import assert_no_findings, kernel_source, run_checkers
+from style.test_compilers import run_script_or_skip
 
 pytestmark = pytest.mark.slow
 
 # Maps each directory in patches/linux to the Debian suite whose kernel it patches.
-SUITES = {'6.1': 'bookworm', '6.12': 'trixie', 'mainline': 'sid'}
-RFC = patched.PATCHES / 'rfc'
-# The files that the RFC series changes outside of the modules' directories.
-RFC_FILES = ('include/linux/dlm.h', 'Documentation/filesystems/index.rst')
+SUITES = {'6.1': 'bookworm', '6.12': 'trixie', 'mainline': 'newest'}
 
 
 def patches_in(series):
@@ -25,71 +24,60 @@ def patches_in(series):
 
 
 def apply_series(series, source, tree):
-    """Apply the fixes, and then the RFC series for the same kernel."""
-    for directory, _ in patched.MODULES.values():
-        shutil.copytree(source / directory, tree / directory)
-    for name in RFC_FILES:
+    names = [*support.run(patched.DLM_BUILD, '-f').split(),
+             *(directory for directory, _ in patched.SAN_MODULES.values())]
+    for name in names:
         (tree / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(source / name, tree / name)
-    for directory in series, RFC / series.name:
-        assert patches_in(directory)
-        for patch in patches_in(directory):
-            patched.apply(patch, tree)
-
-
-def run_script_or_skip(script, *arguments):
-    try:
-        return support.run(support.SCRIPTS / script, *arguments)
-    except support.CommandFailed as error:
-        if error.status == support.EXIT_UNAVAILABLE:
-            pytest.skip(error.output.strip())
-        raise
+        (shutil.copytree if (source / name).is_dir() else shutil.copyfile)(source / name,
+                                                                           tree / name)
+    assert patches_in(series)
+    for patch in patches_in(series):
+        patched.apply(patch, tree)
 
 
 def test_every_patch_series_has_a_debian_suite():
-    for parent in patched.PATCHES, RFC:
-        assert {path.name for path in parent.iterdir()
-                if path.is_dir() and path != RFC} == set(SUITES)
+    assert {path.name for path in patched.PATCHES.iterdir() if path.is_dir()} == set(SUITES)
 
 
-def test_patches_apply_to_the_installed_source(tmp_path):
-    source = kernel_source()
-    apply_series(patched.series_directory(source.name.removeprefix('linux-')), source, tmp_path)
-
-
-@pytest.mark.release
 @pytest.mark.parametrize('name', SUITES)
-def test_patches_apply_to_each_debian_kernel(name, tmp_path):
-    source = pathlib.Path(run_script_or_skip('suite-source', SUITES[name]))
+def test_series_applies_to_the_newest_source_of_its_suite_and_compiles(name, tmp_path):
+    suite = run_script_or_skip('newest-suite') if SUITES[name] == 'newest' else SUITES[name]
+    source = pathlib.Path(run_script_or_skip('suite-source', suite))
     apply_series(patched.PATCHES / name, source, tmp_path)
+    # vcs.ko is not built here, so its symbols stay undefined.
+    support.run(patched.DLM_BUILD, run_script_or_skip('newer-headers', suite), source,
+                support.BUILD / f'dlm-style-{name}', 'KCFLAGS=-Werror', 'KBUILD_MODPOST_WARN=1',
+                'modules', env=support.ccache_env())
 
 
 @pytest.mark.release
-@pytest.mark.parametrize('suite', ['trixie', 'sid'])
-def test_rfc_series_and_vcs_dlm_compile_for_another_debian_kernel(suite):
-    """The installed kernel is not listed, because the cluster tests already build for it."""
-    source = run_script_or_skip('suite-source', suite)
-    kdir = run_script_or_skip('newer-modules', suite)
-    support.run(support.SCRIPTS / 'kernel-dlm-build', '-s', source,
-                '-v', support.BUILD / f'debian-{suite}/Module.symvers', f'debian-{suite}', kdir,
-                'KCFLAGS=-Werror', 'modules')
+def test_mainline_series_applies_to_sid(tmp_path):
+    """The lab's newest debug kernels are built from sid, which can be behind the backports."""
+    source = pathlib.Path(run_script_or_skip('suite-source', 'sid'))
+    apply_series(patched.PATCHES / 'mainline', source, tmp_path)
+
+
+def test_each_fix_that_a_test_names_exists():
+    names = {name for path in (support.TOP / 'tests/cluster').glob('test_*.py')
+             for name in re.findall(r"\bfix='([^']+)'", path.read_text())}
+    assert names
+    assert not [name for name in names if not any(patched.PATCHES.glob(f'*/????-*{name}*.patch'))]
 
 
 def test_patches_pass_checkpatch(tmp_path):
     """Run checkpatch without the checks that do not apply here.
 
     The submitter adds the sign-off later. Commit IDs cannot be verified, because Debian's source
-    has no git history. The new files of the RFC series need no entry in the kernel's MAINTAINERS
-    yet.
+    has no git history. The new files need no entry in the kernel's MAINTAINERS yet.
     """
     checkpatch = kernel_source() / 'scripts/checkpatch.pl'
     assert_no_findings(run_checkers(tmp_path, *(
         ['perl', checkpatch, '--strict', '--no-tree', '--no-signoff', '--terse', '--no-summary',
          '--show-types', '--quiet', '--ignore=UNKNOWN_COMMIT_ID,FILE_PATH_CHANGES',
-         *patches_in(parent / name)] for parent in (patched.PATCHES, RFC) for name in SUITES)))
+         *patches_in(patched.PATCHES / name)] for name in SUITES)))
 
 
-def test_rfc_series_passes_kernel_doc(tmp_path):
+def test_manager_interface_passes_kernel_doc(tmp_path):
     source = kernel_source()
     apply_series(patched.series_directory(source.name.removeprefix('linux-')), source, tmp_path)
     assert_no_findings(run_checkers(tmp_path, [

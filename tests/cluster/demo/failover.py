@@ -147,7 +147,7 @@ class Gfs2Demo(FailoverDemo):
 
     def __init__(self, lab):
         super().__init__(lab)
-        self.filesystem = gfs2.Gfs2(self.cluster, 'data', options=gfs2.RECOMMENDED_OPTIONS)
+        self.filesystem = gfs2.Gfs2(self.cluster, 'data')
 
     def start_writing(self):
         self.narrator.print_headline('each node mounts GFS2 and writes')

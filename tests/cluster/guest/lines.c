@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * lines [-s|-p] FILE NAME MS [COUNT]
+ * lines [-s|-p|-d] FILE NAME MS [COUNT]
  *
  * Append "NAME N" to a file every MS milliseconds, counting from 1, and print
  * "synced N" after each fsync(). Without COUNT it runs forever.
  *
- * -s: other nodes append to the same file. Call flock() before each write, because
- * GFS2 reads the file's size before it locks the inode. Begin each write with a
- * newline, because a failed node may have left an incomplete line.
+ * -s: other nodes append to the same file. Call flock() around each write. Begin
+ * each write with a newline, because a failed node may have left an incomplete line.
  * -p: like -s, with a POSIX lock in place of flock().
+ * -d: allocate COUNT sectors, and write each line to one of them with direct I/O.
  */
+#define _GNU_SOURCE
 #include <err.h>
 #include <fcntl.h>
 #include <stdbool.h>
@@ -19,6 +20,8 @@
 #include <sys/file.h>
 #include <time.h>
 #include <unistd.h>
+
+#define SECTOR 512
 
 static int lock_file(int fd, bool posix, bool lock)
 {
@@ -31,25 +34,31 @@ int main(int argc, char **argv)
 {
 	struct timespec pause = { 0 };
 	long i, count;
-	char line[256];
+	static char line[SECTOR] __attribute__((aligned(SECTOR)));
+	bool direct = argc > 1 && !strcmp(argv[1], "-d");
 	bool posix = argc > 1 && !strcmp(argv[1], "-p");
 	bool shared = posix || (argc > 1 && !strcmp(argv[1], "-s"));
 	int fd, len;
 
-	argc -= shared;
-	argv += shared;
+	argc -= shared || direct;
+	argv += shared || direct;
 	if (argc < 4)
-		errx(2, "usage: lines [-s|-p] FILE NAME MS [COUNT]");
-	pause.tv_nsec = atol(argv[3]) * 1000000;
+		errx(2, "usage: lines [-s|-p|-d] FILE NAME MS [COUNT]");
+	pause.tv_sec = atol(argv[3]) / 1000;
+	pause.tv_nsec = atol(argv[3]) % 1000 * 1000000;
 	count = argc > 4 ? atol(argv[4]) : 0;
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	fd = open(argv[1], O_CREAT | O_WRONLY | O_APPEND | O_CLOEXEC, 0644);
-	if (fd < 0)
+	fd = open(argv[1], O_CREAT | O_WRONLY | O_CLOEXEC | (direct ? O_DIRECT : O_APPEND), 0644);
+	if (fd < 0 || (direct && fallocate(fd, 0, 0, count * SECTOR)))
 		err(1, "%s", argv[1]);
 	for (i = 1; !count || i <= count; i++) {
 		len = snprintf(line, sizeof(line), "%s%s %ld\n", shared ? "\n" : "", argv[2], i);
+		if (direct) {
+			memset(line + len, '\n', SECTOR - len);
+			len = SECTOR;
+		}
 		if ((shared && lock_file(fd, posix, true)) || write(fd, line, len) != len ||
-		    (shared && lock_file(fd, posix, false)) || fsync(fd))
+		    (shared && lock_file(fd, posix, false)) || (direct ? fdatasync : fsync)(fd))
 			err(1, "%s: cannot write line %ld", argv[1], i);
 		printf("synced %ld\n", i);
 		nanosleep(&pause, NULL);

@@ -51,7 +51,6 @@ class Host:
         self._forbidden = [splat.PATTERN]
         self._ignore_after = None
         self._ignoring = False
-        self._explanations = {}
         self._console_checked = 0
         self._clock_runs = True
         self.console.touch()
@@ -213,10 +212,6 @@ class Host:
         """Fail the test if a kernel message matches the pattern."""
         self._forbidden.append(re.compile(pattern))
 
-    def explain_message(self, pattern, explanation):
-        """Add this explanation to the error if a matching kernel message fails the test."""
-        self._explanations[pattern] = explanation
-
     def console_tail(self, lines=40):
         # Read the pending console output first. In virtual time, the event loop cannot read it
         # while the host is in a busy loop.
@@ -240,9 +235,7 @@ class Host:
         if (not any(p.search(text) for p in self._forbidden) or
                 any(p.search(text) for p in self._allowed)):
             return
-        notes = [note for pattern, note in self._explanations.items()
-                 if re.search(pattern, text)]
-        self.lab.loop.fail(': '.join([self.name, *notes, text]))
+        self.lab.loop.fail(f'{self.name}: {text}')
 
     # Called by the agent and the network
 

@@ -59,7 +59,6 @@ class CorosyncNode(UserbridgeNode):
         return views[-1][1] if views else []
 
     def start_dlm_controld(self, protocol='tcp'):
-        gfs2.expect_kernel_bugs(self.host)
         gfs2.load_modules(self.host)
         self.host.run(DLM_DIRECTORIES)
         self.host.put('/etc/dlm/dlm.conf', f'protocol={protocol}\n' + DLM_CONF + ''.join(

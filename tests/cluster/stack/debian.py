@@ -46,7 +46,7 @@ def wait_systemd_booted(lab, *nodeids):
 def prepare(lab):
     """Add the lab's editor and the program "lines" to all hosts."""
     for host in lab.hosts.values():
-        gfs2.expect_kernel_bugs(host)
+        host.allow(gfs2.HARMLESS_WARNING)
         host.put('/usr/local/bin/editor', EDITOR, 0o755)
         host.put('/usr/local/bin/lines', (process.BUILD / 'guest/lines').read_bytes(), 0o755)
     wait_systemd_booted(lab)

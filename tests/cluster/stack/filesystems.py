@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Several GFS2 filesystems, one for each partition, mounted on /mnt/1, /mnt/2 ...
 
-Sizes are in MiB. The test fails if a running node withdraws, has a write error or is fenced, unless
+Sizes are in MiB. The test fails if a running node panics, has a write error or is fenced, unless
 expect_failure() was called for that node.
 """
 
@@ -19,7 +19,7 @@ from . import debian, gfs2
 ROOM = 64
 
 # Kernel messages that show that a node was fenced. Warnings after such a message are expected: GFS2
-# withdraws when the disk rejects its writes, and User-mode Linux warns about a reboot from
+# panics when the disk rejects its writes, and User-mode Linux warns about a reboot from
 # interrupt context.
 FENCED = 'reservation conflict|critical nexus error|softdog: Initiating'
 
@@ -64,7 +64,6 @@ class Filesystems:
         self._failing = set()
         self.lab.events.listeners.append(self._fail_on_writer_error)
         for node in cluster:
-            node.host.forbid_message('withdraw')
 
     def expect_failure(self, nodeid):
         """Allow the node to be fenced, get I/O errors and reboot, until its next boot."""

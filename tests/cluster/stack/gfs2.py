@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The kernel's GFS2 on a cluster, driven by vcs-dlmd or by vcs_dlm."""
 
-import math
 import re
 import signal
 
@@ -35,11 +34,6 @@ END
 chmod +x $program
 '''
 
-# The mount options from the manual. Most tests omit errors=panic, so that they detect withdrawals.
-RECOMMENDED_OPTIONS = 'noatime,errors=panic'
-# In Linux 6.1 a withdrawal hangs if it coincides with the periodic statfs sync.
-NO_STATFS_SYNC = 'noatime,statfs_quantum=3600'
-
 JOURNAL_BYTES = 8 << 20
 # The start of the log header in the first block of a journal: magic number, block type, and, after
 # 32 more bytes, the block's number in the journal.
@@ -47,13 +41,8 @@ FIRST_LOG_HEADER = re.compile(rb'\x01\x16\x19\x70\0\0\0\x08.{32}\0{4}', re.DOTAL
 
 # Linux 6.1 warns once, harmlessly, when the DLM copies a message into too short a field.
 HARMLESS_WARNING = r'WARNING: .* dlm_add_requestqueue|field-spanning write'
-KERNEL_BUGS = {
-    r'WARNING: .* validate_lock_args':
-        'the DLM refused a conversion of GFS2 after a recovery. This kernel bug is '
-        'triggered by direct I/O and possibly otherwise; see kernel-bugs.rst',
-    'kernel BUG at fs/gfs2/glock.c':
-        'GFS2 of Linux 7.2 withdrew while another node was requesting a lock',
-}
+# The panic with which GFS2 stops a node after an error.
+PANIC = 'fatal error on a shared filesystem'
 
 # The output of fsck.gfs2 for a wrong count of free blocks, a known GFS2 bug. A node that replays a
 # journal adds the failed node's count to the statfs file without locking the file. The replaying
@@ -75,14 +64,8 @@ Bitmap at block .* left inconsistent
 def load_modules(host):
     if not host.lab.needs.dlm:
         raise LabError('this test uses the DLM: add dlm=True to its lab marker')
+    host.allow(HARMLESS_WARNING)
     host.run(LOAD_MODULES)
-
-
-def check_loaded_dlm(host):
-    """Verify that the host runs the intended DLM. Only the patched DLM has a module version."""
-    job = host.agent.submit('get', '/sys/module/dlm/version')
-    if (job.wait() == 0) != ('dlm' in host.patched):
-        raise CheckFailed(f'{host.name} has loaded the wrong DLM: {job.text()}')
 
 
 def find_journals(disk):
@@ -97,7 +80,6 @@ def start_dlmd(cluster, *nodeids):
 
 def load_vcs_dlm(cluster, *nodeids):
     def load_on_node(node):
-        expect_kernel_bugs(node.host)
         load_modules(node.host)
         node.host.run(f'exec insmod {patched.VCS_DLM}')
     cluster.parallel(load_on_node, nodeids)
@@ -107,7 +89,6 @@ def start_dlmd_process(cluster, *nodeids):
     """Start vcs-dlmd, and store its job in node.dlmd."""
     def start_on_node(node):
         since = cluster.lab.cursor()
-        expect_kernel_bugs(node.host)
         load_modules(node.host)
         node.dlmd = node.host.spawn(f'exec vcs-dlmd -f {cluster.name}', 'dlmd')
         cluster.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
@@ -187,30 +168,16 @@ def wait_fault_reported(nodes, fault, deadline):
         raise CheckFailed(f'"vcsctl check" does not fail on {fault}:\n{report}')
 
 
-def expect_withdrawal(host):
-    """Allow the host to reboot after a withdrawal. Some kernels crash before that reboot."""
+def expect_panic(host):
+    """Allow the host to panic because of an error in GFS2."""
     host.allow('I/O error')
-    host.expect_exit(ignore_after='about to withdraw')
+    host.expect_exit(ignore_after=PANIC)
 
 
-def start_withdrawal(host, name='gfs'):
-    expect_withdrawal(host)
+def inject_error(host, name='gfs'):
+    """Make GFS2 act as if it had found a fatal error, so that the host panics."""
+    expect_panic(host)
     host.start(f'echo 1 >/sys/fs/gfs2/lab:{name}/withdraw')
-
-
-def spins_in_freeze_after_recovery(host):
-    """Return whether a freeze during a journal recovery may loop forever on the host's kernel.
-
-    On Linux 6.12, a freeze misreads a journal that the same node is recovering. GFS2 then queues
-    the lock request twice, and loops forever while printing the queue.
-    """
-    return host.kernel.release.startswith('6.12.')
-
-
-def expect_kernel_bugs(host):
-    host.allow(HARMLESS_WARNING)
-    for pattern, explanation in KERNEL_BUGS.items():
-        host.explain_message(pattern, explanation)
 
 
 class Gfs2:
@@ -227,8 +194,6 @@ class Gfs2:
         # {writer name: (file path, event cursor at the writer's start)}
         self.writers = {}
         self._jobs = {nodeid: [] for nodeid in self.lab.nodeids}
-        for host in self.lab.hosts.values():
-            expect_kernel_bugs(host)
 
     def start(self, *nodeids, journals=3):
         """Form the cluster and mount a new filesystem on these nodes. Returns self."""
@@ -284,16 +249,18 @@ class Gfs2:
 
     # Writers
 
-    def start_writer(self, nodeid, name, file=None, pause_ms=20, count=''):
+    def start_writer(self, nodeid, name, file=None, pause_ms=20, count='', direct=False):
         """Start a job that appends numbered lines and syncs each one. Return the job.
 
         By default, the file is named after the writer. If file is given, each write takes a lock,
-        so that several writers can share the file.
+        so that several writers can share the file. With direct, the job instead overwrites count
+        blocks with direct I/O.
         """
         path = f'{self.mount_point}/{file or name}'
         self.writers[name] = path, self.lab.cursor()
-        job = self.lab.hosts[nodeid].spawn(
-            f'exec lines {"-s" if file else ""} {path} {name} {pause_ms} {count}', f'write {name}')
+        option = '-d' if direct else '-s' if file else ''
+        job = self.lab.hosts[nodeid].spawn(f'exec lines {option} {path} {name} {pause_ms} {count}',
+                                           f'write {name}')
         self._jobs[nodeid].append(job)
         return job
 
@@ -353,24 +320,9 @@ class Gfs2:
 
     # Verification
 
-    def _withdrawal_periods(self):
-        """Return (node ID, start, end) for each period from a withdrawal to the node's next boot.
-
-        During such a period, fsync() can succeed although GFS2 has discarded the write.
-        """
-        boots = self.lab.events.find('^boot$', source='lab')
-        return [(event.nodeid, event.time,
-                 min((boot.time for boot in boots
-                      if boot.nodeid == event.nodeid and boot.time > event.time), default=math.inf))
-                for event in self.lab.events.find(
-                    rf'fsid=\S+:{self.name}\.\d+: about to withdraw', source='kernel')]
-
     def _acknowledged_lines(self, since):
-        withdrawals = self._withdrawal_periods()
         for event in self.lab.events.find(r'^synced (\d+)', since=since):
-            name = event.source.removeprefix('write ')
-            if name in self.writers and not any(nodeid == event.nodeid and start < event.time < end
-                                                for nodeid, start, end in withdrawals):
+            if (name := event.source.removeprefix('write ')) in self.writers:
                 yield f'{name} {event.match[1]}'
 
     def verify_synced_writes(self, nodeid, since=0):

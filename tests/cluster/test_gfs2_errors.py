@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A node on which GFS2 withdraws reboots and is fenced (safety.rst, D2)."""
+"""A node on which GFS2 finds an error panics and is fenced (safety.rst, D2)."""
 
-import re
 import signal
 import struct
 
@@ -9,8 +8,7 @@ import pytest
 
 from stack import gfs2
 from stack.cluster import Cluster
-from stack.corosync import CorosyncNode, start_dlm_controld
-from stack.gfs2 import MOUNT_POINT, start_withdrawal
+from stack.gfs2 import MOUNT_POINT
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 
@@ -19,20 +17,14 @@ BLOCK = 4096
 MASTER_DIRECTORY_FIELD = 65536 + 56
 
 
-def wait_rebooted_and_fenced(cluster, nodeid, since):
+def wait_panicked_and_fenced(cluster, nodeid, since):
     host = cluster[nodeid].host
     host.wait_exit()
-    message = 'GFS2 has withdrawn after an error'
-    console = host.console_tail(200)
-    # GFS2 of Linux 7.2 can crash before the withdrawal is noticed; see kernel-bugs.rst.
-    crashed = re.search(r'BUG(: failure)? at (fs/gfs2/)?glock\.c', console)
-    if not crashed or cluster.lab.kernel.release.startswith(('6.1.', '6.12.')):
-        # With vcs_dlm, the node reboots before the lab's agent can forward the message.
-        assert (message in console if cluster.lab.needs.kernel_dlm else
-                cluster.lab.events.find(message, nodeid, 'dlmd', since))
+    assert gfs2.PANIC in host.console_tail(300)
     cluster.wait_fenced(nodeid, since)
 
 
+@pytest.mark.slow
 @pytest.mark.also(slow=['cman-kernel-dlm'])
 def test_node_is_fenced_and_its_journal_is_replayed(lab):
     cluster = Cluster(lab)
@@ -41,8 +33,8 @@ def test_node_is_fenced_and_its_journal_is_replayed(lab):
     filesystem.create_file_only_in_journal(3)
 
     since = lab.cursor()
-    start_withdrawal(lab.hosts[3])
-    wait_rebooted_and_fenced(cluster, 3, since)
+    gfs2.inject_error(lab.hosts[3])
+    wait_panicked_and_fenced(cluster, 3, since)
 
     filesystem.start_takeover_writer(1, 'own3').result()
     filesystem.write_on_all([1, 2])
@@ -50,21 +42,18 @@ def test_node_is_fenced_and_its_journal_is_replayed(lab):
     filesystem.finish(1, 2)
 
 
-@pytest.mark.also(slow=['cman-sid'])
-def test_disk_error_with_errors_panic_loses_no_synced_write(lab):
+@pytest.mark.lab(fix='panic-instead')
+def test_disk_error_loses_no_synced_write_whatever_the_mount_options_say(lab):
     """Node 3 loses the disk while all nodes write, both to their own files and to a shared one."""
     cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster, options=gfs2.RECOMMENDED_OPTIONS).start()
+    filesystem = gfs2.Gfs2(cluster, options='noatime,errors=withdraw').start()
     filesystem.start_per_node_writers()
     filesystem.start_shared_writers()
-    lab.hosts[3].allow('I/O error')
-    lab.hosts[3].expect_exit(ignore_after='panic requested')
+    gfs2.expect_panic(lab.hosts[3])
 
     since = lab.cursor()
     lab.disk.block(3)
-    lab.hosts[3].wait_exit()
-    assert 'panic requested' in lab.hosts[3].console_tail(300)
-    cluster.wait_fenced(3, since)
+    wait_panicked_and_fenced(cluster, 3, since)
 
     filesystem.wait_writes('sharer1', 2)
     filesystem.stop_writers(1, 2)
@@ -73,44 +62,26 @@ def test_disk_error_with_errors_panic_loses_no_synced_write(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(providers=['cman'], any_manager=False)
-def test_check_warns_until_the_filesystem_is_remounted_with_errors_panic(lab):
-    cluster = Cluster(lab)
-    gfs2.Gfs2(cluster).start()
-    host = lab.hosts[1]
-    host.put('/tmp/lab.conf', f'[cluster]\n[node 1]\naddress = {host.address}\n')
-
-    def check():
-        return cluster[1].vcsctl('check /tmp/lab.conf', 120)[1]
-
-    remedy, = re.findall(rf'^WARN +GFS2 +{MOUNT_POINT} is mounted without .* run "(.*)"', check(),
-                         re.M)
-    host.run(remedy)
-    report = check()
-    assert 'TCP port 21064' in report and 'errors=panic' not in report
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize('flags', ['oflag=direct conv=notrunc', 'conv=notrunc,fsync'],
                          ids=['direct', 'buffered'])
 def test_delayed_write_cannot_overwrite_the_write_of_another_node(lab, flags):
-    """GFS2 withdraws on node 3 while one of its writes is still pending in the disk array."""
+    """GFS2 finds an error on node 3 while one of its writes is still pending in the disk array."""
     def write(nodeid, text, flags):
         return lab.hosts[nodeid].start(f'yes {text} | head -c {BLOCK} >/tmp/block && '
                                        f'dd if=/tmp/block of={MOUNT_POINT}/f bs={BLOCK} {flags}')
 
     cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
+    filesystem = gfs2.Gfs2(cluster).start()
     write(3, 'initial', 'conv=fsync && sync').result()
     offset = lab.disk.read(0, lab.disk.size).index(b'initial\n' * (BLOCK // 8))
     lab.disk.hold(3, offset, BLOCK)
     write(3, 'delayed', flags)
     lab.poll(lambda: lab.disk.held_writes(3), 30, 'the write to reach the disk array')
 
-    start_withdrawal(lab.hosts[3])
+    gfs2.inject_error(lab.hosts[3])
     writer = write(1, 'current', 'conv=notrunc,fsync')
     lab.wait_until(lambda: not writer.running or lab.hosts[3].state != 'up', 60,
-                   'node 3 to reboot')
+                   'node 3 to panic')
     # The fence completes only when no write of the node is in flight.
     lab.disk.release(3)
     writer.result()
@@ -119,75 +90,24 @@ def test_delayed_write_cannot_overwrite_the_write_of_another_node(lab, flags):
 
 
 @pytest.mark.slow
-def test_unmount_during_a_withdrawal_releases_no_lock(lab):
-    """Node 3 has lost the disk, and withdraws when it must give up a lock to node 1."""
+def test_disk_error_during_an_unmount_loses_no_write(lab):
     cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
-    filesystem.create_file_only_in_journal(3)
-    gfs2.expect_withdrawal(lab.hosts[3])
-    lab.hosts[3].start('until grep -q 1 /sys/fs/gfs2/lab:gfs/withdraw; do usleep 500000; done; '
-                       f'sleep 1; umount {MOUNT_POINT}')
-
-    since = lab.cursor()
-    lab.disk.block(3)
-    writer = lab.hosts[1].start(f'echo new | dd of={MOUNT_POINT}/of1 conv=fsync && sync')
-    wait_rebooted_and_fenced(cluster, 3, since)
-    writer.result()
-
-    filesystem.unmount(1, 2)
-    filesystem.fsck()
-    filesystem.mount(1)
-    assert lab.hosts[1].run(f'ls {MOUNT_POINT}').split() == ['of1', 'of3']
-
-
-@pytest.mark.slow
-@pytest.mark.lab(any_manager=False)
-@pytest.mark.also(slow=['cman-sid'])
-def test_node_reboots_if_gfs2_withdraws_during_an_unmount(lab):
-    """Since Linux 6.19, such a mount vanishes without a uevent and leaves its lockspace behind."""
-    cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
+    filesystem = gfs2.Gfs2(cluster).start()
     filesystem.create_file_only_in_journal(3)
     lab.hosts[3].run('exec sync')
-    gfs2.expect_withdrawal(lab.hosts[3])
+    gfs2.expect_panic(lab.hosts[3])
 
     since = lab.cursor()
     lab.disk.block(3)
     filesystem.start_unmount(3)
-    wait_rebooted_and_fenced(cluster, 3, since)
+    wait_panicked_and_fenced(cluster, 3, since)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1, 2)
 
 
 @pytest.mark.slow
-def test_node_reboots_if_its_withdrawal_hangs(lab):
-    """Before Linux 6.19, GFS2 sends no uevent for a withdrawal that hangs."""
-    cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster).start()
-    host = lab.hosts[3]
-    host.allow('blocked for more than')
-    filesystem.start_per_node_writers(3)
-
-    # The withdrawal waits for gfs2_logd, which waits for the disk.
-    lab.disk.hold(3)
-    lab.poll(lambda: host.try_run("grep -q '(gfs2_logd.*) D' /proc/[0-9]*/stat")[0] == 0, 90,
-             'gfs2_logd to block')
-    since = lab.cursor()
-    start_withdrawal(host)
-    successor = filesystem.start_takeover_writer(1, 'own3')
-    lab.wait_until(lambda: host.state != 'up', 60, 'node 3 to reboot')
-    lab.disk.release(3)
-    wait_rebooted_and_fenced(cluster, 3, since)
-
-    successor.result()
-    filesystem.write_on_all([1, 2])
-    filesystem.verify_synced_writes(2)
-    filesystem.finish(1, 2)
-
-
-@pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-def test_withdrawal_during_another_nodes_journal_replay_loses_no_write(lab):
+def test_error_during_another_nodes_journal_replay_loses_no_write(lab):
     """Node 4 only keeps the cluster quorate."""
     cluster = Cluster(lab, votes={4: 2})
     filesystem = gfs2.Gfs2(cluster).start(1, 2, 3)
@@ -202,8 +122,8 @@ def test_withdrawal_during_another_nodes_journal_replay_loses_no_write(lab):
     other = 3 - replayer
     cluster[other].wait_kernel_message('jid=2: Busy', since)
     lab.disk.release(other)
-    start_withdrawal(lab.hosts[other])
-    wait_rebooted_and_fenced(cluster, other, since)
+    gfs2.inject_error(lab.hosts[other])
+    wait_panicked_and_fenced(cluster, other, since)
     lab.disk.release(replayer)
 
     for nodeid in other, 3:
@@ -215,7 +135,7 @@ def test_withdrawal_during_another_nodes_journal_replay_loses_no_write(lab):
 
 
 @pytest.mark.slow
-def test_withdrawal_during_another_nodes_mount_loses_no_write(lab):
+def test_error_during_another_nodes_mount_loses_no_write(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     filesystem.start_per_node_writers(1, 2)
@@ -225,11 +145,10 @@ def test_withdrawal_during_another_nodes_mount_loses_no_write(lab):
     mount = filesystem.start_mount(3)
     gfs2.wait_reported(cluster[2], 'listener list', gfs2.stall_cause_pattern(cluster[1]))
     since = lab.cursor()
-    start_withdrawal(lab.hosts[2])
-    lab.wait_until(lambda: 'about to withdraw' in lab.hosts[2].console_tail(200), 30,
-                   'the withdrawal to start')
+    gfs2.inject_error(lab.hosts[2])
+    lab.hosts[2].wait_exit()
     resume()
-    wait_rebooted_and_fenced(cluster, 2, since)
+    wait_panicked_and_fenced(cluster, 2, since)
     mount.result(120)
 
     filesystem.start_takeover_writer(3, 'own2').result()
@@ -240,11 +159,8 @@ def test_withdrawal_during_another_nodes_mount_loses_no_write(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(any_manager=False)
-def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
-    """A reboot would cause a boot loop if the filesystem is in /etc/fstab."""
-    if not lab.kernel.release.startswith(('6.1.', '6.12.')):
-        pytest.skip('GFS2 leaves its lockspace behind, so the node must reboot')
+def test_mount_of_a_corrupt_filesystem_fails_without_a_panic(lab):
+    """A panic would cause a boot loop if the filesystem is in /etc/fstab."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     filesystem.unmount(1)
@@ -253,12 +169,10 @@ def test_mount_of_a_corrupt_filesystem_causes_no_reboot(lab):
                      'oflag=direct')
 
     since = lab.cursor()
-    # On Linux 6.1, the mount command then hangs.
-    filesystem.start_mount(1)
+    assert filesystem.start_mount(1).wait()
     cluster[1].wait_kernel_message('invalid metadata block', since)
     lab.poll(lambda: 'dlm:gfs' not in cluster[1].vcsctl('listener list')[1],
              what='the node to leave the lockspace')
-    assert cluster[1].dlmd.running
 
 
 def start_vcs(cluster):
@@ -266,13 +180,13 @@ def start_vcs(cluster):
     gfs2.start_dlmd(cluster)
 
 
-def restart_with_dirty_journals(cluster, start_cluster=start_vcs):
+def restart_with_dirty_journals(cluster):
     """Cut the power while the first and last of five journals are dirty. Return the filesystem.
 
     The disk array then holds one of the writes with which node 1 replays the first journal.
     """
-    lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, options=gfs2.RECOMMENDED_OPTIONS)
-    start_cluster(cluster)
+    lab, filesystem = cluster.lab, gfs2.Gfs2(cluster)
+    start_vcs(cluster)
     filesystem.mkfs(5)
     filesystem.mount(*cluster.nodeids)
     filesystem.unmount(2, 3, 4)
@@ -283,7 +197,7 @@ def restart_with_dirty_journals(cluster, start_cluster=start_vcs):
     for host in lab.hosts.values():
         host.kill()
     lab.boot()
-    start_cluster(cluster)
+    start_vcs(cluster)
     lab.disk.hold(1, directory * BLOCK, BLOCK)
     return filesystem
 
@@ -296,13 +210,9 @@ def start_first_mount(filesystem):
 
 
 def check_disk_error_in_first_mount(filesystem):
-    """Node 1 loses the disk during its replay, while node 3 waits to mount.
-
-    If GFS2 withdraws during that replay, it skips the last journal, but still lets node 3 mount.
-    """
+    """Node 1 loses the disk during its replay, while node 3 waits to mount."""
     lab = filesystem.lab
-    gfs2.expect_withdrawal(lab.hosts[1])
-    lab.hosts[1].expect_exit(ignore_after='writing to journal|panic requested')
+    gfs2.expect_panic(lab.hosts[1])
     start_first_mount(filesystem)
     mount = filesystem.start_mount(3)
     # No event shows that node 3 is waiting for the first mount.
@@ -323,10 +233,10 @@ def check_disk_error_in_first_mount(filesystem):
     assert filesystem.verify_synced_writes(3) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.also(slow=['cman-kernel-dlm'])
 @pytest.mark.lab(hosts=5, portable=False)
 def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
-    """vcs-dlmd replays the journals before the stock GFS2 does. vcs_dlm has a GFS2 patch."""
     check_disk_error_in_first_mount(restart_with_dirty_journals(Cluster(lab)))
 
 
@@ -412,80 +322,3 @@ def test_no_node_mounts_while_the_first_replay_is_in_flight(lab, fault):
     lab.disk.release(1)
     mount.result(120)
     assert filesystem.verify_synced_writes(3) == 2
-
-
-@pytest.mark.slow
-@pytest.mark.lab(hosts=5, any_manager=False, portable=False, providers=[],
-                 software=(*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE))
-def test_patched_gfs2_lets_no_node_mount_after_a_withdrawal_in_the_first_mount(lab):
-    cluster = Cluster(lab, node_class=CorosyncNode)
-    check_disk_error_in_first_mount(restart_with_dirty_journals(cluster, start_dlm_controld))
-
-
-@pytest.mark.slow
-@pytest.mark.lab(any_manager=False)
-def test_withdrawal_during_a_reload_is_handled_by_the_new_daemon(lab):
-    cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
-    filesystem.start_per_node_writers()
-    gfs2.start_slow_reload(cluster[3])
-
-    since = lab.cursor()
-    start_withdrawal(lab.hosts[3])
-    status = cluster[3].dlmd.wait()
-    cluster.wait_fenced(3, since)
-    filesystem.start_takeover_writer(1, 'own3').result()
-    filesystem.verify_synced_writes(2)
-    assert status == 1
-    wait_rebooted_and_fenced(cluster, 3, since)
-    filesystem.finish(1, 2)
-
-
-@pytest.mark.slow
-@pytest.mark.lab(hosts=4, any_manager=False)
-@pytest.mark.parametrize('delay', [0, 11])
-def test_failure_and_reload_after_a_withdrawal_lose_no_write(lab, delay):
-    """Node 4 only keeps the cluster quorate. Node 3 also writes to a second filesystem."""
-    cluster = Cluster(lab, votes={4: 2})
-    cluster.form()
-    gfs2.start_dlmd(cluster)
-    filesystems = gfs2.make_two_filesystems(cluster)
-    for filesystem in filesystems:
-        filesystem.mount(1, 2, 3)
-    filesystems[0].start_per_node_writers(1, 2, 3)
-    filesystems[1].start_shared_writers(1, 2, 3)
-
-    since = lab.cursor()
-    start_withdrawal(lab.hosts[3])
-    lab.sleep(delay)
-    lab.hosts[2].kill()
-    gfs2.reload_dlmd(cluster[1])
-    wait_rebooted_and_fenced(cluster, 3, since)
-
-    for nodeid in 2, 3:
-        filesystems[0].start_takeover_writer(1, f'own{nodeid}').result()
-    filesystems[1].wait_writes('sharer1', 2)
-    for filesystem in filesystems:
-        filesystem.verify_synced_writes(1)
-        filesystem.stop_writers(1)
-        filesystem.unmount(1)
-
-
-@pytest.mark.slow
-@pytest.mark.lab(any_manager=False)
-def test_remount_does_not_hide_a_withdrawal_during_the_unmount(lab):
-    """Each new mount briefly recreates the sysfs directory, as if the old mount still existed."""
-    cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster, options=gfs2.NO_STATFS_SYNC).start()
-    host = lab.hosts[3]
-    filesystem.create_file_only_in_journal(3)
-    host.run('exec sync')
-    gfs2.expect_withdrawal(host)
-
-    since = lab.cursor()
-    lab.disk.block(3)
-    host.spawn(f'umount {MOUNT_POINT}; for i in $(seq 200); do '
-               f'mount -t gfs2 {filesystem.device} {MOUNT_POINT}; usleep 20000; done', 'mount')
-    wait_rebooted_and_fenced(cluster, 3, since)
-    assert filesystem.verify_synced_writes(1) == 1
-    filesystem.finish(1, 2)
