@@ -596,7 +596,6 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     assert 'dlm:data' in enter(first, 'vcsctl listener list')
     enter_on_all(lab, mount_ocfs2 + write_ocfs2)
     assert enter(first, *read_ocfs2).split() == ['node1', 'node2', 'node3']
-    for host in lab.hosts.values():
     for file in files:
         append_node_ids_to_file(lab, lab.nodeids, file)
 

@@ -63,7 +63,6 @@ class Filesystems:
         self._rounds = 0
         self._failing = set()
         self.lab.events.listeners.append(self._fail_on_writer_error)
-        for node in cluster:
 
     def expect_failure(self, nodeid):
         """Allow the node to be fenced, get I/O errors and reboot, until its next boot."""
