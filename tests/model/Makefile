@@ -82,11 +82,11 @@ $(out)/listeners $(out)/dlmd $(out)/guestd: $(cluster)
 # A daemon is a shared object whose undefined symbols come from its model.
 wrapped := poll read write close clock_gettime time _exit
 
-dlmd_replaced := disk_marker dlm_fix failover failover_ping failover_route fs_health gfs2_replay \
+dlmd_replaced := disk_marker failover failover_ping failover_route fs_health gfs2_replay \
 	heartbeat kmsg lock_deadlock nodelist_check port_filter procfs replay_monitor sysfs tcp_conn
 $(out)/dlmd.so: $(filter-out $(dlmd_replaced:%=\%/%.o), \
 	$(call objects,tools/vcs-dlmd/*.c \
-		$(patsubst %,tools/lib/%.c,file group_members marker_group reserved_disks scsi_pr)))
+		$(patsubst %,tools/lib/%.c,file group_members reserved_disks scsi_pr)))
 $(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pthread_create \
 	pthread_mutex_lock pthread_mutex_unlock handover_exec libvcs_listener_set_waiting_for
 $(out)/dlmd.so: libs := -lz

@@ -118,8 +118,8 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_recovery_stage gfs2_ge
 	device_uses_only_cluster_disks \
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
 	vcs_listener_done vcs_listener_error vcs_register_listener log_kmsg_error \
-	disk_check_poll nodelist_verify_and_save dlm_fix_is_loaded \
-	refuse_mount_if_direct_io_in_use gfs2_exists gfs2_is_writable \
+	disk_check_poll nodelist_verify_and_save loaded_module_has_fixes \
+	gfs2_exists gfs2_is_writable \
 	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_and_unblock_if_withdrawn \
 	dlm_del_comm tcp_may_be_connected tcp_abort_connects \
 	dlm_ls_exists vcs_listener_dispatch gfs2_get_withdrawal gfs2_in_remote_withdraw dlm_ls_stop \

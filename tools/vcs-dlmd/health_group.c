@@ -25,15 +25,12 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "lib/direct_io.h"
 #include "lib/dlm_group.h"
 #include "lib/group_members.h"
 #include "lib/log.h"
-#include "lib/marker_group.h"
 #include "comms.h"
 #include "disk_check.h"
 #include "dlm.h"
-#include "dlm_fix.h"
 #include "errors.h"
 #include "evict.h"
 #include "health_check.h"
@@ -93,21 +90,6 @@ static uint64_t finished_ms;		/* when the recovery finished */
  * the value that was last sent.
  */
 static uint64_t resets_pending;
-
-/*
- * If the local DLM has the fix for direct I/O, this node joins and leaves fix_group together with
- * the health group.
- */
-static bool has_dlm_fix;
-static struct marker_group fix_group = {
-	.name = DLM_FIX_GROUP,
-	.options = {
-		.size = sizeof(fix_group.options),
-		.level = VCS_LEVEL_LOCK,
-		.storage_fence_ok = true,
-		.start_clean = true,
-	},
-};
 
 /* A recovery passes through these phases in order. */
 static enum {
@@ -362,8 +344,6 @@ static void leave_group(void)
 {
 	while (is_transient_error(vcs_unregister_listener(listener)))
 		poll(NULL, 0, RETRY_MS);
-	while (!marker_group_leave(&fix_group))
-		poll(NULL, 0, RETRY_MS);
 	vcs_listener_close(listener);
 	listener = NULL;
 	is_rejected = false;
@@ -405,15 +385,12 @@ static void join_or_leave_group(void)
 		leave_group();
 	if (should_join && !listener)
 		join_group(admitted);
-	if (listener && has_dlm_fix)
-		marker_group_start_join(&fix_group, cluster);
 }
 
 static void dispatch_group_events(void)
 {
 	int ret = vcs_listener_dispatch(listener);
 
-	marker_group_dispatch(&fix_group);
 	if (is_rejected || (ret && !is_transient_error(ret)))
 		leave_group();
 }
@@ -671,14 +648,13 @@ static int poll_timeout_ms(void)
 
 static void wait_for_events(int timeout_ms)
 {
-	struct pollfd fds[3] = {
+	struct pollfd fds[2] = {
 		{ .fd = wake_fd, .events = POLLIN },
 		{ .fd = listener ? vcs_listener_fd(listener) : -1, .events = POLLIN },
-		{ .fd = marker_group_fd(&fix_group), .events = POLLIN },
 	};
 	uint64_t count;
 
-	poll(fds, 3, timeout_ms);
+	poll(fds, 2, timeout_ms);
 	if (fds[0].revents && read(wake_fd, &count, sizeof(count)) < 0)
 		log_text(LOG_ERR, "cannot read the health thread's eventfd: %m");
 }
@@ -804,7 +780,6 @@ bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
 	cluster = name;
 	is_listed = listed;
 	is_in_group = in_group;
-	has_dlm_fix = dlm_fix_is_loaded();
 	health_check_init(name, listed, stall);
 	disk_check_init(name, health_group_wake_thread);
 	lock_deadlock_init();

@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/log.h"
+#include "lib/patch_level.h"
 #include "comms.h"
 #include "errors.h"
 #include "gfs2.h"
@@ -96,12 +97,30 @@ static void ls_reset_peers_on_last_unmount(const struct lockspace *ls)
 		comms_reset_disconnected_nodes(node_is_in_any_dlm_member_list);
 }
 
-static void ls_start_join_locked(const char *name);
-
-static void *ls_thread(void *arg)
+/*
+ * Refuse a new lockspace if a module that it would use loses data (safety.rst, D5). A lockspace
+ * that the previous daemon has joined continues, so that a package upgrade is not an outage.
+ */
+static int ls_check_modules(const struct lockspace *ls)
 {
-	struct lockspace *ls = arg, **pos;
-	bool vanished;
+	const char *module;
+
+	if (ls->has_joined || ls->member_list.nr_members)
+		return 0;
+	if (!loaded_module_has_fixes("dlm"))
+		module = "dlm";
+	else if (!loaded_module_has_fixes("gfs2") && gfs2_exists(ls->cluster, ls->name))
+		module = "gfs2";
+	else
+		return 0;
+	log_kmsg_error("%s: cannot mount: the loaded %s module lacks fixes and can lose data; %s",
+		       ls->name, module, FIXED_MODULES_REMEDY);
+	return -EPERM;
+}
+
+/* Returns when the lockspace has been left: 0, or the error with which the mount must fail. */
+static int ls_join_and_run(struct lockspace *ls)
+{
 	int err;
 
 	health_group_get(ls->member_list.nr_members);
@@ -110,11 +129,22 @@ static void *ls_thread(void *arg)
 		if (err == -ECONNABORTED)
 			log_kmsg_error("%s: cannot mount: this node has been evicted", ls->name);
 		health_group_put();
-	} else {
-		err = ls_run_event_loop(ls);
-		ls_reset_peers_on_last_unmount(ls);
-		comms_sync();
+		return err;
 	}
+	err = ls_run_event_loop(ls);
+	ls_reset_peers_on_last_unmount(ls);
+	comms_sync();
+	return err;
+}
+
+static void ls_start_join_locked(const char *name);
+
+static void *ls_thread(void *arg)
+{
+	struct lockspace *ls = arg, **pos;
+	int err = ls_check_modules(ls) ?: ls_join_and_run(ls);
+	bool vanished;
+
 	disk_check_remove_disk(&ls->disk);
 	heartbeat_remove_disk(ls->name);
 	/*

@@ -10,7 +10,6 @@
 #include "lib/dlm_group.h"
 #include "lib/log.h"
 #include "lib/reserved_disks.h"
-#include "dlm_fix.h"
 #include "errors.h"
 #include "gfs2.h"
 #include "health_group.h"
@@ -111,21 +110,6 @@ static int ls_verify_disk_is_shared(struct lockspace *ls)
 	return ret;
 }
 
-/*
- * If the local DLM lacks the direct I/O fix, verify that no guest needs that fix (safety.rst, D5).
- * Returns 0, or the error with which the mount must fail.
- */
-static int ls_check_direct_io_fix(struct lockspace *ls)
-{
-	int ret;
-
-	if (dlm_fix_is_loaded())
-		return 0;
-	while (is_transient_error(ret = refuse_mount_if_direct_io_in_use(ls->cluster, ls->name)))
-		ls_wait(ls, RETRY_MS);
-	return ret;
-}
-
 static void ls_set_listener(struct lockspace *ls, struct vcs_listener *listener)
 {
 	pthread_mutex_lock(&lockspaces_lock);
@@ -168,14 +152,7 @@ int ls_join_group(struct lockspace *ls)
 			return -EIO;
 		}
 	}
-	/*
-	 * Check for the DLM's direct I/O fix before the join, because refusing the mount now does
-	 * not interrupt the other members. ls_recheck_direct_io_fix() repeats the check after the
-	 * join.
-	 */
-	ret = ls->has_joined ? 0 : ls_check_direct_io_fix(ls);
-	if (!ret)
-		ret = ls_verify_disk_is_shared(ls);
+	ret = ls_verify_disk_is_shared(ls);
 	if (ret)
 		return ret;
 	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
@@ -188,18 +165,6 @@ int ls_join_group(struct lockspace *ls)
 	}
 	ls_set_listener(ls, listener);
 	return 0;
-}
-
-/*
- * Repeat ls_check_direct_io_fix() just before the lockspace is first started. The second check
- * closes a race with vcs-guestd: this node is in the lockspace's group by now, so a vcs-guestd that
- * enables direct I/O later will see that this node lacks the fix. Returns 0, or the error with
- * which the mount must fail.
- */
-static int ls_recheck_direct_io_fix(struct lockspace *ls)
-{
-	return ls->state == LS_PREPARING && !ls->member_list.nr_members ?
-	       ls_check_direct_io_fix(ls) : 0;
 }
 
 static void ls_leave_group(struct lockspace *ls)
@@ -297,7 +262,7 @@ int ls_run_event_loop(struct lockspace *ls)
 		ret = vcs_listener_dispatch(ls->listener);
 		if (ret && !is_transient_error(ret))
 			fatal_error(ls->name, vcs_listener_error(ls->listener)->text);
-		refusal = ls->rejection ?: ls_recheck_direct_io_fix(ls);
+		refusal = ls->rejection;
 		if (refusal)
 			break;
 		ls_wait(ls, ls_poll_timeout_ms(ls, ls_advance_recovery(ls)));

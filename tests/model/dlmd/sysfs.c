@@ -5,10 +5,10 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include "lib/patch_level.h"
 #include "vcs-dlmd/sysfs.h"
 #include "vcs-dlmd/fs_health.h"
 #include "vcs-dlmd/lock_deadlock.h"
-#include "vcs-dlmd/dlm_fix.h"
 #include "vcs-dlmd/heartbeat.h"
 #include "vcs-dlmd/nodelist_check.h"
 #include "dlmd.h"
@@ -311,15 +311,10 @@ bool lock_deadlock_was_logged(void)
 	return false;
 }
 
-/* These replace dlm_fix.c: the model has the stock DLM, and no guests. */
-bool dlm_fix_is_loaded(void)
+/* Admit the stock DLM too: a daemon that a package upgrade has reloaded must still manage it. */
+bool loaded_module_has_fixes(const char *name)
 {
-	return false;
-}
-
-int refuse_mount_if_direct_io_in_use(const char *cluster, const char *ls_name)
-{
-	return 0;
+	return true;
 }
 
 /*

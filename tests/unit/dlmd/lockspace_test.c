@@ -191,17 +191,11 @@ int __wrap_nodelist_verify_and_save(const char *name, const char *ls)
 	return 0;
 }
 
-static int dlm_fix_error;
-static bool has_dlm_fix;
+static const char *unfixed_module;
 
-bool __wrap_dlm_fix_is_loaded(void)
+bool __wrap_loaded_module_has_fixes(const char *name)
 {
-	return has_dlm_fix;
-}
-
-int __wrap_refuse_mount_if_direct_io_in_use(const char *name, const char *ls)
-{
-	return dlm_fix_error;
+	return strcmp(name, unfixed_module);
 }
 
 bool __wrap_orphans_read_journal_count(struct orphans *orphans)
@@ -760,32 +754,36 @@ static void save_admitted_flag(struct handover *h)
 	SAVE_OR_RESTORE(h, (bool){ true });
 }
 
-/*
- * Direct I/O can be granted to a host after the mount's first check, but before this node has
- * joined the lockspace's group. So the check is repeated before the first start of the DLM
- * (safety.rst, D5).
- */
-static void test_direct_io_check_is_repeated_before_first_dlm_start(void **state)
+/* safety.rst, D5 */
+static void test_new_lockspace_needs_the_fixed_modules(void **state)
 {
-	struct lockspace ls = { .state = LS_WAIT_START };
+	struct lockspace ls = { .name = "vol" };
 
-	dlm_fix_error = -EPERM;
-	assert_int_equal(ls_recheck_direct_io_fix(&ls), 0);
-	ls.state = LS_PREPARING;
-	assert_int_equal(ls_recheck_direct_io_fix(&ls), -EPERM);
-	/*
-	 * Once the DLM has started, the check is skipped. Any later request for direct I/O is
-	 * cancelled by the requesting host, which finds this node in the lockspace's group.
-	 */
-	ls.member_list.nr_members = 1;
-	assert_int_equal(ls_recheck_direct_io_fix(&ls), 0);
-	dlm_fix_error = 0;
+	has_gfs2 = false;
+	unfixed_module = "dlm";
+	assert_int_equal(ls_check_modules(&ls), -EPERM);
+	assert_non_null(strstr(last_error, "the loaded dlm module"));
+	unfixed_module = "gfs2";
+	assert_int_equal(ls_check_modules(&ls), 0);
+	has_gfs2 = true;
+	assert_int_equal(ls_check_modules(&ls), -EPERM);
+	assert_non_null(strstr(last_error, "the loaded gfs2 module"));
+	assert_non_null(strstr(last_error, "install vcs-dlm-dkms and reboot"));
+	unfixed_module = "";
+	assert_int_equal(ls_check_modules(&ls), 0);
+	has_gfs2 = false;
+}
+
+static void test_handover_keeps_lockspace_without_fixed_modules(void **state)
+{
+	unfixed_module = "dlm";
+	assert_int_equal(ls_check_modules(&(struct lockspace){ .has_joined = true }), 0);
+	assert_int_equal(ls_check_modules(&(struct lockspace){ .member_list.nr_members = 1 }), 0);
 }
 
 /*
  * A mount may join its group only if reservation fencing covers all disks of the filesystem
- * (reserve.rst, R1) and the device is readable and not a copy. If a guest uses direct I/O, the DLM
- * must also have the fix for direct I/O (safety.rst, D2, D4 and D5).
+ * (reserve.rst, R1) and the device is readable and not a copy (safety.rst, D2 and D4).
  */
 static void test_mount_is_refused_if_any_precondition_fails(void **state)
 {
@@ -797,16 +795,6 @@ static void test_mount_is_refused_if_any_precondition_fails(void **state)
 	assert_int_equal(ls_join_group(ls), -EPERM);
 	disks_listed = true;
 	assert_int_equal(ls_join_group(ls), 0);
-	dlm_fix_error = -EPERM;
-	assert_int_equal(ls_join_group(ls), -EPERM);
-	has_dlm_fix = true;
-	assert_int_equal(ls_join_group(ls), 0);
-	/*
-	 * If the node joined the group before a handover, the new daemon skips the check for the
-	 * DLM fix. A failed check would keep the daemon from registering its listener again, and
-	 * without the listener the daemon cannot even leave the group.
-	 */
-	has_dlm_fix = false;
 	ls->has_joined = true;
 	open_error = -EACCES;
 	assert_int_equal(ls_join_group(ls), -EACCES);
@@ -827,7 +815,6 @@ static void test_group_level_mismatch_error_names_vcs_dlm(void **state)
 	load_handover_state(health_group_save_or_restore, save_handover_state(save_admitted_flag));
 	disk_readable = true;
 	disks_listed = true;
-	has_dlm_fix = true;
 	disk_check_error = 0;
 	open_error = -EINVAL;
 	rejected_attr = "LISTENER";
@@ -996,7 +983,8 @@ int main(void)
 		cmocka_unit_test(test_last_unmount_resets_only_disconnected_former_members),
 		cmocka_unit_test(test_connection_reset_keeps_a_dlm_address_that_is_in_use),
 		cmocka_unit_test(test_fenced_node_is_not_added_to_dlm_comms_again),
-		cmocka_unit_test(test_direct_io_check_is_repeated_before_first_dlm_start),
+		cmocka_unit_test(test_new_lockspace_needs_the_fixed_modules),
+		cmocka_unit_test(test_handover_keeps_lockspace_without_fixed_modules),
 		cmocka_unit_test(test_mount_is_refused_if_any_precondition_fails),
 		cmocka_unit_test(test_group_level_mismatch_error_names_vcs_dlm),
 		cmocka_unit_test(test_recovery_waits_for_a_replay_that_a_withdrawal_has_started),
