@@ -9,7 +9,7 @@ import re
 import pytest
 
 from lab import kernel, process
-from stack import debian, gfs2, libvirt, reserve
+from stack import debian, libvirt, reserve
 from stack.debian import enter, enter_on_all, guide
 
 # The tutorials describe only cman.
