@@ -311,20 +311,14 @@ def unsafe_definitions_are_refused(lab, hosts):
     hosts.must_fail(2, 'vcsctl guest remove local', 'does not manage a guest')
     hosts.must_fail(2, 'vcsctl guest add ../x', 'no slash')
     hosts.run(1, 'virsh start local; virsh destroy local; virsh undefine local')
-    hosts.define(1, 'direct')
-    set_cache_none(hosts, 1, 'direct')
-    hosts.must_fail(1, 'vcsctl guest add direct', 'node 1 lacks the DLM fix')
-    hosts.run(1, '''virsh start direct && sed -i "s/cache='none' //" /run/xml &&
-                    virsh define /run/xml''')
-    hosts.must_fail(1, 'vcsctl guest add direct', 'node 1 lacks the DLM fix')
-    hosts.run(1, 'virsh destroy direct')
+    hosts.define(1, 'broken')
     hosts.add(1, 'twice')
     hosts.must_fail(1, 'vcsctl guest set twice --prefer 9',
                     'requires a node that is running vcs-guestd')
-    hosts.run(1, f'echo broken >{SHARED}/vcs-guests/direct.xml')
-    hosts.must_fail(1, 'virsh start direct', 'not in the guest list')
-    hosts.wait_output(2, 'vcsctl guest list', 'direct.xml: invalid header line')
-    hosts.run(1, f'rm {SHARED}/vcs-guests/direct.xml; virsh undefine direct')
+    hosts.run(1, f'echo broken >{SHARED}/vcs-guests/broken.xml')
+    hosts.must_fail(1, 'virsh start broken', 'not in the guest list')
+    hosts.wait_output(2, 'vcsctl guest list', 'broken.xml: invalid header line')
+    hosts.run(1, f'rm {SHARED}/vcs-guests/broken.xml; virsh undefine broken')
     hosts.must_fail(1, 'vcsctl guest add twice', 'already managed')
     hosts.run(1, 'truncate -s 1M /run/more; virsh attach-disk --config twice /run/more hdb')
     hosts.wait_state('twice', 'running', '/run/more is not on a GFS2')
@@ -443,7 +437,6 @@ def test_guestd_tracks_changes_made_with_virsh(lab, tally):
 
 
 @pytest.mark.release
-# Use only the stock DLM: one case expects a refusal of direct I/O, which the patched DLM allows.
 def test_guests_are_restarted_and_unsafe_setups_are_refused(lab, tally):
     run_cases(lab, tally, guest_restarts_on_its_preferred_host,
               crashed_guest_is_restarted_three_times, unsafe_definitions_are_refused,
@@ -493,10 +486,6 @@ def assert_opened_with_o_direct(hosts, nodeid, name):
 
 
 def direct_io_guest_migrates_and_fails_over(lab, hosts):
-    """Migrate a guest that uses direct I/O, and then kill its host.
-
-    That host reboots with the stock DLM, and tries to mount before the guest restarts.
-    """
     hosts.define(1, 'fast')
     set_cache_none(hosts, 1, 'fast')
     hosts.run(1, 'vcsctl guest add fast')
@@ -505,121 +494,13 @@ def direct_io_guest_migrates_and_fails_over(lab, hosts):
     assert_opened_with_o_direct(hosts, 1, 'fast')
     hosts.migrate('fast', 1, 3)
     assert_opened_with_o_direct(hosts, 3, 'fast')
-    hosts.wait_output(2, 'vcsctl status', 'safe; guests use direct I/O')
-
-    # Stop libvirtd, so that vcs-guestd cannot restart the guest yet.
-    lab.run_on_all('killall -STOP libvirtd', [1, 2])
-    since = lab.cursor()
     lab.hosts[3].kill()
-    hosts.cluster.wait_fenced(3, since, libvirt.TIMEOUT)
-    lab.hosts[3].patched = ()
-    hosts.filesystems.join(3)
-    assert_mount_is_refused(lab, hosts)
-    lab.run_on_all('killall -CONT libvirtd', [1, 2])
     assert_opened_with_o_direct(hosts, hosts.wait_count('fast', [1, 2], run=2).host, 'fast')
 
 
-def assert_mount_is_refused(lab, hosts):
-    since = lab.cursor()
-    hosts.must_fail(3, f'(mkdir -p {SHARED}; mount -t gfs2 {hosts.filesystems.device}1 {SHARED})',
-                    'ermission denied|not permitted')
-    lab.wait_for('fs1: cannot mount: guests use direct I/O.*vcs-dlm-dkms', 3, 'kernel', since)
-
-
-def direct_io_claim_lasts_while_the_guest_runs(lab, hosts):
-    hosts.stop_guestd(1, 2, signal='KILL')
-    gfs2.reload_dlmd(hosts.cluster[1])
-    assert_mount_is_refused(lab, hosts)
-    hosts.start_guestd(1, 2)
-    assert_mount_is_refused(lab, hosts)
-    lab.poll(lambda: hosts.guests(1).get('fast', {}).get('state') == 'running', libvirt.TIMEOUT,
-             'the guest list to be rebuilt')
-    assert_mount_is_refused(lab, hosts)
-    hosts.run(hosts.guests(1)['fast']['host'], 'virsh destroy fast')
-    hosts.wait_output(3, 'vcsctl status', 'direct I/O   safe\n')
-    hosts.filesystems.mount(3)
-
-
-def direct_io_is_refused_if_a_node_has_the_stock_dlm(lab, hosts):
-    unsafe = 'node 3 lacks the DLM fix: install vcs-dlm-dkms'
-    host = hosts.guests(1)['fast']['host']
-    hosts.must_fail(host, 'virsh start fast', unsafe)
-    hosts.run(host, '''virsh dumpxml fast | sed "s/cache='none'//" >/run/xml &&
-                       virsh define /run/xml && virsh start fast''')
-    run = hosts.wait_count('fast').run
-    # libvirt has no hook in which vcs-guestd could refuse a hot-plugged disk, so vcs-guestd pauses
-    # the guest instead.
-    hosts.run(host, f'truncate -s 1M {SHARED}/more && '
-                    f'virsh attach-disk fast {SHARED}/more vdb --cache none --config --live')
-    hosts.wait_output(3 - host, 'vcsctl guest list', unsafe)
-    hosts.wait_output(host, 'virsh domstate fast', 'paused')
-    assert 'FAIL  guests    fast: direct I/O is unsafe' in run_vcsctl_check_for_guests(hosts, 1)
-    hosts.wait_output(3, 'vcsctl status', 'UNSAFE and in use')
-    # After the guest crashes, its restart waits until the unpatched node 3 has unmounted.
-    kill_guest_qemu(hosts, host, 'fast')
-    lab.poll(lambda: hosts.guests(1)['fast']['state'] == 'waiting', libvirt.TIMEOUT,
-             'guest "fast" to enter the state "waiting"')
-    hosts.wait_output(3, 'vcsctl status', 'direct I/O   unsafe;')
-    hosts.filesystems.unmount(3)
-    hosts.wait_count('fast', run=run + 1)
-
-
-def hot_plug_disk(hosts, name, target, options):
-    image = f'{SHARED}/{name}-{target}.img'
-    hosts.run(1, f'truncate -s 1M {image} && virsh attach-disk {name} {image} {target} {options}')
-
-
-def wait_until_guest_paused(hosts, name):
-    hosts.wait_output(1, f'virsh domstate {name}', 'paused')
-    hosts.wait_state(name, 'paused', 'node 3 lacks the DLM fix.*resumes when direct I/O is safe')
-
-
-def unsafe_hot_plug_pauses_the_guest(lab, hosts):
-    hosts.add(1, 'plug')
-    run = hosts.wait_count('plug').run
-    hot_plug_disk(hosts, 'plug', 'vdb', '--cache none')
-    wait_until_guest_paused(hosts, 'plug')
-    hosts.run(1, 'virsh resume plug')
-    wait_until_guest_paused(hosts, 'plug')
-
-    # The restarted vcs-guestd must know that its predecessor, not an administrator, paused the
-    # guest.
-    hosts.restart_guestd(1, signal='KILL')
-    hosts.filesystems.unmount(3)
-    hosts.wait_count('plug', [1], run=run, count=2)
-    lab.poll(lambda: 'urn:vcs' not in hosts.run(1, 'virsh dumpxml plug'), libvirt.TIMEOUT,
-             'the pause mark to be removed')
-    assert_mount_is_refused(lab, hosts)
-
-
-def safe_hot_plug_claims_direct_io(lab, hosts):
-    """Attach a shareable disk, which uses direct I/O by default, while vcs-guestd is down."""
-    hosts.run(1, 'virsh destroy plug')
-    hosts.wait_output(3, 'vcsctl status', 'direct I/O   safe\n')
-    hosts.run(1, 'virsh start plug')
-    hosts.wait_count('plug', [1])
-    assert not hosts.cluster[3].query('status')['direct_io']['claimed']
-    since = lab.cursor()
-    hosts.stop_guestd(1, signal='KILL')
-    hot_plug_disk(hosts, 'plug', 'vdc', '--mode shareable')
-    hosts.start_guestd(1)
-    hosts.wait_output(3, 'vcsctl status', 'safe; guests use direct I/O')
-    assert_mount_is_refused(lab, hosts)
-    hosts.wait_count('plug', [1])
-    assert not lab.events.find('plug: paused', source='guestd', since=since)
-
-
 @pytest.mark.slow
-@pytest.mark.lab(patched_on=(1, 2))
-def test_hot_plugged_direct_io_disk_pauses_the_guest_only_if_unsafe(lab, tally):
-    run_cases(lab, tally, unsafe_hot_plug_pauses_the_guest, safe_hot_plug_claims_direct_io)
-
-
-@pytest.mark.slow
-def test_direct_io_guest_runs_only_with_the_patched_dlm(lab, tally):
-    run_cases(lab, tally, direct_io_guest_migrates_and_fails_over,
-              direct_io_claim_lasts_while_the_guest_runs,
-              direct_io_is_refused_if_a_node_has_the_stock_dlm)
+def test_guest_with_direct_io_migrates_and_fails_over(lab, tally):
+    run_cases(lab, tally, direct_io_guest_migrates_and_fails_over)
 
 
 class MappedFilesystem(filesystems.Filesystems):

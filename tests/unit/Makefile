@@ -53,7 +53,7 @@ $(command_tests): $(unit)/vcsctl/world.o
 netlink_tests := $(command_tests) $(addprefix $(unit)/,fenced/request_test \
 	libvcs/bridge_test libvcs/client_test libvcs/listener_test dlmd/lockspace_test \
 	dlmd/nodelist_check_test fenced/distrust_share_test \
-	lib/direct_io_test lib/marker_group_test)
+	lib/group_members_test)
 $(netlink_tests): $(unit)/fake_kernel.o
 $(netlink_tests): mocked += send recvfrom
 
@@ -139,13 +139,12 @@ $(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
 	@mkdir -p $(@D)
 	$(call run,CC,$(compile))
 
-$(unit)/guestd/claim_test: mocked += direct_io_query
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \
 	virDomainMigrateToURI3 virGetLastError virGetLastErrorCode shared_mounts_find \
 	fsync fopen glob \
 	dlmd_socket_open store_read_file
 $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mounts_find \
-	guestd_hook_request node_name_read
+	guestd_request node_name_read
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 

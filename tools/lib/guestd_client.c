@@ -49,13 +49,6 @@ json_t *guestd_request(const char *command, const char *guest, unsigned int pref
 					 REPLY_TIMEOUT_S);
 }
 
-json_t *guestd_hook_request(const char *command, const char *guest, bool direct_io)
-{
-	return send_request_with_timeout(json_pack("{s:s, s:s, s:b}", "command", command,
-						   "guest", guest, "direct_io", direct_io),
-					 REPLY_TIMEOUT_S);
-}
-
 json_t *guestd_request_guest_list(unsigned int timeout_s)
 {
 	return send_request_with_timeout(json_pack("{s:s}", "command", "list"), timeout_s);

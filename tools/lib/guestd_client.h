@@ -2,8 +2,8 @@
 /*
  * Client of the local vcs-guestd, used by vcsctl and the libvirt hook. Each connection carries one
  * JSON request and one JSON reply. A request has the key "command". A request about a guest also
- * has "guest", and either "prefer" or "direct_io". An error reply has the key "error". If the guest
- * is not in the guest list, the error reply also has the key "unknown".
+ * has "guest" and "prefer". An error reply has the key "error". If the guest is not in the guest
+ * list, the error reply also has the key "unknown".
  */
 #ifndef LIB_GUESTD_CLIENT_H
 #define LIB_GUESTD_CLIENT_H
@@ -24,8 +24,6 @@ extern const struct sockaddr_un guestd_address;
 
 /* Sends a request and returns the reply. Returns NULL and sets errno if no reply arrives. */
 json_t *guestd_request(const char *command, const char *guest, unsigned int prefer);
-/* Like guestd_request(), for the hook. @direct_io is true if the guest will use O_DIRECT. */
-json_t *guestd_hook_request(const char *command, const char *guest, bool direct_io);
 /* Requests the guest list, and waits at most @timeout_s seconds for the reply. */
 json_t *guestd_request_guest_list(unsigned int timeout_s);
 

@@ -71,10 +71,6 @@ char *xml_parse_and_query(const char *text, const char *xpath)
 			"| /domain/os/nvram/source[not(@file)]"
 #define SOURCE_PATH	"@file | self::*[parent::filesystem]/@dir"
 #define SOURCE_NAME	"@dev | @dir | @volume | @name | @type"
-/* XPath for disks that use O_DIRECT. A writable, shareable disk defaults to cache="none". */
-#define DIRECT_DISK	"/domain/devices/disk[@type = 'file' or .//source/@file]" \
-			"[driver[@cache = 'none' or @cache = 'directsync'] or " \
-			"(shareable and not(readonly) and not(driver/@cache[. != 'default']))]"
 #define HOST_TPM	"/domain/devices/tpm/backend[@type != 'emulator']/@type"
 #define UNLOCKED	"/domain[" WRITABLE_DISKS " and not(" WRITABLE_DISKS "[not(shareable)])]"
 #define CHAIN		"source | .//backingStore[not(ancestor::mirror)]/source"
@@ -142,15 +138,6 @@ bool disks_check_can_fail_over(const struct shared_mounts *shared, const char *x
 
 	xmlFreeDoc(doc);
 	return safe;
-}
-
-bool disks_use_direct_io(const char *xml)
-{
-	xmlDoc *doc = xml_parse(xml);
-	bool direct = !doc || xml_find_node(doc, DIRECT_DISK, 0);
-
-	xmlFreeDoc(doc);
-	return direct;
 }
 
 bool disks_use_failed_fs(const struct shared_mounts *shared, const char *xml)

@@ -36,8 +36,6 @@ char *xml_parse_and_query(const char *text, const char *xpath);
  */
 bool disks_check_can_fail_over(const struct shared_mounts *shared, const char *xml,
 			       const char **root, char *error);
-/* Returns true if QEMU opens an image file of the domain with O_DIRECT, or if @xml is invalid. */
-bool disks_use_direct_io(const char *xml);
 /* Returns true if a writable disk is on a filesystem that has failed on this host. */
 bool disks_use_failed_fs(const struct shared_mounts *shared, const char *xml);
 

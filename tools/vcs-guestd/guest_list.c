@@ -264,8 +264,6 @@ static void apply_domain_state_msg(struct guest_list *list, struct guest *guest,
 		break;
 	case GMSG_UPDATE:
 		guest->memory_mib = msg->guest.memory_mib;
-		guest->direct_io = !!msg->guest.direct_io;
-		guest->paused = !!msg->guest.paused;
 		/*
 		 * The guest's definition has now been saved to its guest file, so the hosts that
 		 * failed to start the guest may retry.
@@ -323,7 +321,6 @@ bool guest_list_apply_msg(struct guest_list *list, uint32_t nodeid, const struct
 		if (msg->kind == GMSG_START ? !apply_guest_start(guest, nodeid, msg->time) :
 		    !apply_guest_claim(guest, nodeid, bit, msg->time))
 			return false;
-		guest->direct_io |= !!msg->guest.direct_io;
 		return true;
 	}
 	if (msg->guest.seq != guest->seq)
@@ -438,15 +435,6 @@ static bool guest_is_known_inactive(const struct guest *guest)
 {
 	return !guest->unchecked && !guest->peer &&
 	       guest->state <= GUEST_STOPPED && guest->state != GUEST_INCOMING;
-}
-
-enum direct_io_need guest_get_direct_io_need(const struct guest *guest)
-{
-	if (!guest->direct_io)
-		return DIRECT_IO_UNUSED;
-	if (!guest_is_known_inactive(guest))
-		return DIRECT_IO_IN_USE;
-	return guest_should_run(guest) ? DIRECT_IO_WANTED : DIRECT_IO_UNUSED;
 }
 
 /* Returns the value for guest.reason in case the scheduler moves the guest off its host. */

@@ -84,8 +84,7 @@ struct guest {
 	/* @host has permission to start QEMU, but has not yet reported that QEMU is running. */
 	uint8_t starting;
 	uint8_t interrupted;		/* @last_host failed while the guest was GUEST_RUNNING */
-	uint8_t direct_io;		/* a disk uses O_DIRECT, now or at the next start */
-	uint8_t paused;			/* paused by @host because direct I/O is unsafe */
+	uint8_t unused[2];		/* keeps the message format; 1.0.0-rc1 sets these */
 	/* The guest is being removed, so @host must erase the guest file. */
 	uint8_t removed;
 };
@@ -145,7 +144,7 @@ enum guest_msg_kind {
 	GMSG_RELEASE,	/* the sender, which is not guest.host, is not running the guest */
 	GMSG_DEFINED,
 	GMSG_RUNNING,
-	GMSG_UPDATE,	/* updates guest.memory_mib, .error, .unsaved, .direct_io and .paused */
+	GMSG_UPDATE,	/* updates guest.memory_mib, .error and .unsaved */
 	GMSG_STOPPING,
 	GMSG_EXITED,	/* @number is an enum domain_state */
 	GMSG_FAILED,
@@ -184,14 +183,6 @@ uint64_t host_bit(const struct guest_list *list, uint32_t nodeid);
 
 bool guest_should_run(const struct guest *guest);
 
-/* Whether guests need direct I/O (O_DIRECT), in ascending order of urgency. */
-enum direct_io_need {
-	DIRECT_IO_UNUSED,
-	DIRECT_IO_WANTED,	/* a guest needs direct I/O to start */
-	DIRECT_IO_IN_USE,	/* a guest with direct I/O may be running */
-};
-
-enum direct_io_need guest_get_direct_io_need(const struct guest *guest);
 /* These return true if GMSG_START or GMSG_CLAIM, respectively, would be accepted from @nodeid. */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
 bool node_may_run_or_receive_guest(const struct guest *guest, uint32_t nodeid);

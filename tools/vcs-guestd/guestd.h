@@ -15,8 +15,6 @@ struct job_context {
 	char address[INET6_ADDRSTRLEN + 2];	/* address of job.target, in URI syntax */
 	unsigned int link;		/* cluster link that carries the migration data */
 	char data_address[INET6_ADDRSTRLEN + 2];	/* address of job.target on @link */
-	/* For JOB_ADD, the reason why direct I/O is unsafe. Empty if direct I/O is safe. */
-	char direct_io_error[TEXT_SIZE];
 	int client;			/* socket of the client that requested the job */
 };
 
@@ -66,25 +64,6 @@ bool events_start(void);
 /* Starts monitoring the firmware files of the guest in @slot. May be called from any thread. */
 void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
 			   const char *xml);
-
-/* claim.c: membership in DIRECT_IO_GROUP, which permits direct I/O. Main thread only. */
-
-/*
- * Rejoins DIRECT_IO_GROUP after a daemon restart, unless the group is empty. On failure, logs an
- * error and returns false.
- */
-bool direct_io_group_rejoin(const char *cluster);
-/* Joins or leaves DIRECT_IO_GROUP, and updates the direct_io_* fields of @node and @node->self. */
-void direct_io_group_update(struct node *node, const char *cluster);
-/* Returns a descriptor that is readable when direct_io_group_update() must be called, or -1. */
-int direct_io_group_fd(void);
-/*
- * Returns true if every node that uses the DLM has the DLM's fix for direct I/O; otherwise sets
- * @error. The result can become stale at any time.
- */
-bool check_all_nodes_have_dlm_fix(const char *cluster, char *error);
-/* Leaves DIRECT_IO_GROUP. Returns false if the caller must retry. */
-bool direct_io_group_leave(void);
 
 /* server.c: the control socket. A client is identified by its file descriptor. */
 

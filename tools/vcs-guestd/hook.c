@@ -77,20 +77,19 @@ static bool run_preboot_checks(const char *name, const char *xml, char *error)
 /* Asks the daemon for permission to run the domain @xml. Returns the hook's exit status. */
 static int hook_request_permission(const char *command, const char *name, const char *xml)
 {
-	bool direct_io = disks_use_direct_io(xml);
 	uint64_t end_ms = now_ms() + TIMEOUT_MS;
 	char error[TEXT_SIZE];
 	json_t *reply;
 
 	for (;; usleep(RETRY_US)) {
-		reply = guestd_hook_request(command, name, direct_io);
+		reply = guestd_request(command, name, 0);
 		/* The daemon sets "needs_check" for a boot, but not for an incoming migration. */
 		if (vcs_json_true(reply, "needs_check")) {
 			json_decref(reply);
 			if (!run_preboot_checks(name, xml, error))
 				return hook_reject_start(error);
 			command = "start-checked";
-			reply = guestd_hook_request(command, name, direct_io);
+			reply = guestd_request(command, name, 0);
 		}
 		if (reply && !vcs_json_true(reply, "unknown"))
 			break;

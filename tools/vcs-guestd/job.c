@@ -21,8 +21,6 @@
 #define DRY_RUN_SCHEME		"vcs-dry-run"
 /* Number of times to try a migration dry run if migration_error_may_be_masked(). */
 #define DRY_RUN_ATTEMPTS	8
-/* The XML namespace of the element that JOB_PAUSE adds to the metadata of the running domain. */
-#define PAUSE_MARK_URI		"urn:vcs:guestd:paused"
 
 struct worker {
 	const struct job_context *ctx;
@@ -107,16 +105,6 @@ static bool domain_is_paused(virDomainPtr domain)
 	       (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED);
 }
 
-static bool xml_has_pause_mark(const char *xml)
-{
-	char *mark = xml_parse_and_query(xml, "name(/domain/metadata/*[namespace-uri() = '"
-					      PAUSE_MARK_URI "'])");
-	bool found = mark;
-
-	free(mark);
-	return found;
-}
-
 static bool job_query_domain(struct worker *w)
 {
 	int state, reason;
@@ -132,9 +120,6 @@ static bool job_query_domain(struct worker *w)
 	w->job->info = (struct domain_info){
 		.state = to_domain_state(state, reason),
 		.memory_mib = domain_memory_mib(w->domain),
-		.direct_io = disks_use_direct_io(xml),
-		.paused = state == VIR_DOMAIN_PAUSED,
-		.has_pause_mark = xml_has_pause_mark(xml),
 		.disks_lost = disks_are_on_failed_fs(w, xml),
 	};
 	free(xml);
@@ -211,16 +196,6 @@ static bool check_can_fail_over(struct worker *w, const struct definitions *xml,
 	       disks_check_can_fail_over(&w->shared, next, root, w->error) &&
 	       firmware_check_not_on_gfs2(&w->shared, xml->live, w->error) &&
 	       firmware_check_not_on_gfs2(&w->shared, next, w->error);
-}
-
-/* Refuses to add a guest that needs direct I/O while direct I/O is unsafe in this cluster. */
-static bool check_direct_io_is_allowed(struct worker *w, const struct definitions *xml)
-{
-	const char *error = w->ctx->direct_io_error;
-
-	if (*error && (disks_use_direct_io(xml->live) || disks_use_direct_io(xml->persistent)))
-		return set_error(w->error, "%s", error);
-	return true;
 }
 
 /* Copies the live image paths to the persistent XML, so that a restart does not undo a snapshot. */
@@ -308,8 +283,7 @@ static void save_domain_definitions(struct worker *w, const struct definitions *
 		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, xml->live);
 		write_guest_files(w, xml, next, root);
 		update_persistent_disks(w, xml);
-	} else if (is_safe && check_direct_io_is_allowed(w, xml) &&
-		   images_check_exclusive(&w->shared, w->guest->name, next, w->error) &&
+	} else if (is_safe && images_check_exclusive(&w->shared, w->guest->name, next, w->error) &&
 		   update_persistent_disks(w, xml)) {
 		write_guest_files(w, xml, next, root);
 	}
@@ -545,37 +519,6 @@ static bool job_start_guest(struct worker *w)
 	return !*w->error;
 }
 
-/*
- * Sets or clears the metadata element which shows that the daemon paused the guest. The daemon
- * never resumes a guest that lacks this element, because an administrator may have paused the
- * guest. libvirt's live metadata survives a restart of the daemon, but is lost when QEMU exits.
- */
-static bool set_domain_pause_mark(struct worker *w, bool marked)
-{
-	return !virDomainSetMetadata(w->domain, VIR_DOMAIN_METADATA_ELEMENT,
-				     marked ? "<paused/>" : NULL, "vcs", PAUSE_MARK_URI,
-				     VIR_DOMAIN_AFFECT_LIVE) ||
-	       set_virt_error(w->error);
-}
-
-static bool job_pause_guest(struct worker *w)
-{
-	bool marked = set_domain_pause_mark(w, true);
-
-	/*
-	 * Pause the guest even if the metadata element could not be set. An administrator must then
-	 * resume the guest manually, which is better than letting the guest read stale data.
-	 */
-	return virDomainSuspend(w->domain) ? set_virt_error(w->error) : marked;
-}
-
-static bool job_resume_guest(struct worker *w)
-{
-	if (domain_is_paused(w->domain) && virDomainResume(w->domain))
-		return set_virt_error(w->error);
-	return set_domain_pause_mark(w, false);
-}
-
 /* Live-migrates the guest. @scheme is the URI scheme of the migration data stream. */
 static bool migrate_domain(struct worker *w, const char *scheme)
 {
@@ -721,10 +664,6 @@ static bool run_domain_job(struct worker *w)
 		return !virDomainUndefineFlags(w->domain, keep) || set_virt_error(w->error);
 	case JOB_START:
 		return job_start_guest(w);
-	case JOB_PAUSE:
-		return job_pause_guest(w);
-	case JOB_RESUME:
-		return job_resume_guest(w);
 	case JOB_SHUT_DOWN:
 		return !virDomainShutdown(w->domain) || set_virt_error(w->error);
 	default:

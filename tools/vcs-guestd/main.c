@@ -24,7 +24,7 @@
 
 enum { EXIT_USAGE = 2, EXIT_RESTART };
 
-enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_CLAIM, FD_COUNT };
+enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_COUNT };
 
 static struct node node;
 static struct vcs_listener *listener;
@@ -235,7 +235,7 @@ static bool try_finish_drain(void)
 	char text[sizeof(last_status)];
 
 	if (!guest)
-		return direct_io_group_leave() && !vcs_unregister_listener(listener);
+		return !vcs_unregister_listener(listener);
 	snprintf(text, sizeof(text), "draining: waiting for %s",
 		 node.is_stopped ? "a recovery: see vcsctl listener list" :
 		 *guest		 ? guest :
@@ -250,7 +250,6 @@ static int main_loop(struct pollfd *fds)
 	int wait_ms = 0;
 
 	while (!node.self.draining || !try_finish_drain()) {
-		fds[FD_CLAIM].fd = direct_io_group_fd();
 		poll(fds, FD_COUNT, wait_ms);
 		if (fds[FD_SIGNALS].revents)
 			handle_pending_signals(fds[FD_SIGNALS].fd);
@@ -260,7 +259,6 @@ static int main_loop(struct pollfd *fds)
 			dispatch_thread_events(fds[FD_EVENTS].fd);
 		if (fds[FD_CLIENTS].revents)
 			server_dispatch(&node, &job_template);
-		direct_io_group_update(&node, job_template.cluster);
 		wait_ms = node_run_pending_work(&node, now_ms(), time(NULL));
 		report_recovery_done();
 		notify_systemd_watchdog(now_ms());
@@ -288,7 +286,7 @@ static int run_daemon(bool foreground)
 		log_text(LOG_ERR, "cannot start monitoring libvirt events: %m");
 		return 1;
 	}
-	if (!join_group() || !direct_io_group_rejoin(job_template.cluster))
+	if (!join_group())
 		return 1;
 	fds[FD_GROUP].fd = vcs_listener_fd(listener);
 	for (i = 0; i < FD_COUNT; i++)

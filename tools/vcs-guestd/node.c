@@ -101,7 +101,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 }
 
 void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,
-		    uint32_t prefer, bool direct_io)
+		    uint32_t prefer)
 {
 	const struct guest *guest = guest_lookup(&node->list, name);
 	struct request *req = node->requests;
@@ -130,7 +130,6 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 		.msg = { .kind = kind, .guest = *guest },
 	};
 	req->msg.guest.prefer = prefer;
-	req->msg.guest.direct_io = direct_io;
 }
 
 static bool msg_would_be_accepted(const struct guest *guest, uint32_t nodeid,
@@ -139,12 +138,6 @@ static bool msg_would_be_accepted(const struct guest *guest, uint32_t nodeid,
 	if (kind == GMSG_START)
 		return guest_may_start(guest, nodeid);
 	return kind != GMSG_CLAIM || node_may_run_or_receive_guest(guest, nodeid);
-}
-
-static void request_fail_if_direct_io_denied(struct node *node, struct request *req)
-{
-	if (*node->direct_io_error && node->now_ms - req->start_ms >= DIRECT_IO_WAIT_MS)
-		request_send_reply(node, req, REPLY_ERROR, node->direct_io_error);
 }
 
 static void request_broadcast_or_reject(struct node *node, struct request *req)
@@ -171,9 +164,6 @@ static void request_broadcast_or_reject(struct node *node, struct request *req)
 	else if (kind == GMSG_CLAIM && guest->state == GUEST_STOPPING)
 		request_fail(node, req, "%s is being shut down by a drain, and cannot migrate",
 			     guest->name);
-	/* Delay or refuse the start while direct I/O is not granted (safety.rst, D5). */
-	else if (req->msg.guest.direct_io && !node->self.direct_io_granted)
-		request_fail_if_direct_io_denied(node, req);
 	else if (msg_would_be_accepted(guest, nodeid, kind) && node_broadcast(node, &req->msg))
 		req->tag = req->msg.tag;
 }
@@ -551,8 +541,6 @@ static void send_msg_or_queue_job(struct node *node, const struct guest *guest, 
 	if (step.msg) {
 		msg.guest.memory_mib = local->status.info.memory_mib ?: guest->memory_mib;
 		msg.guest.unsaved = local->status.unsaved;
-		msg.guest.direct_io = guest_uses_direct_io(guest, &local->status);
-		msg.guest.paused = guest_is_paused_for_direct_io(&local->status);
 		strcpy(msg.guest.error, local->status.error);
 		if (node_broadcast(node, &msg))
 			local->tag = msg.tag;
@@ -629,34 +617,6 @@ int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time)
 			run_guest_reconciliation(node, guest);
 	}
 	return node->send_blocked ? BLOCKED_MS : TICK_MS;
-}
-
-/* Direct I/O */
-
-enum direct_io_need node_get_direct_io_need(const struct node *node)
-{
-	enum direct_io_need need = DIRECT_IO_UNUSED;
-	const struct guest *guest;
-	const struct request *req;
-
-	for (req = node->requests; req < node->requests + REQUESTS_MAX; req++)
-		if (req->id && req->msg.guest.direct_io)
-			need = DIRECT_IO_WANTED;
-	for_each_guest(guest, &node->list)
-		if (guest_get_direct_io_need(guest) > need)
-			need = guest_get_direct_io_need(guest);
-	return need;
-}
-
-bool node_guest_states_are_known(const struct node *node)
-{
-	uint64_t bit = host_bit(&node->list, node->self.nodeid);
-	const struct guest *guest;
-
-	for_each_guest(guest, &node->list)
-		if (guest->unchecked & bit)
-			return false;
-	return node->knows_all_guests && node->tag == node->delivered_tag;
 }
 
 /* Draining */

@@ -9,13 +9,6 @@
 
 #include "reconcile.h"
 
-/*
- * Grace period before unsafe direct I/O causes a start to be refused or a guest to be paused.
- * Direct I/O briefly appears unsafe while vcs-dlmd reloads, or while a node without the DLM fix is
- * being refused a mount.
- */
-#define DIRECT_IO_WAIT_MS	3000
-
 /* Maximum number of concurrent jobs, chosen to stay below libvirtd's 20 worker threads. */
 #define JOBS_MAX	16
 #define REQUESTS_MAX	64
@@ -110,9 +103,6 @@ struct node {
 	struct recovery recovery;
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
-	/* Why direct I/O cannot be granted to a guest that needs it, or empty. */
-	char direct_io_error[TEXT_SIZE];
-	uint64_t direct_io_error_ms;	/* when @direct_io_error was first set, or 0 */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
 	/*
 	 * The result of the last scan. scan.files lists only the guests that this host has not yet
@@ -168,22 +158,11 @@ void node_start_drain(struct node *node, bool forced);
  */
 const char *node_find_guest_blocking_drain(const struct node *node);
 
-/*
- * Returns how urgently direct I/O is needed: the maximum over all guests in the cluster and all
- * pending start requests on this host.
- */
-enum direct_io_need node_get_direct_io_need(const struct node *node);
-/* Returns true once the guest list includes every managed guest that is running on this host. */
-bool node_guest_states_are_known(const struct node *node);
-
 struct local_guest *node_local_guest(struct node *node, const struct guest *guest);
 
-/*
- * Submits a GMSG_START, _REMOVE or _PREFER request. @id (nonzero) identifies the reply. @direct_io
- * is true if the QEMU that is about to start will use O_DIRECT.
- */
+/* Submits a GMSG_START, _REMOVE or _PREFER request. @id (nonzero) identifies the reply. */
 void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,
-		    uint32_t prefer, bool direct_io);
+		    uint32_t prefer);
 /* Treats the next start of guest @name as an incoming migration. Fails for a stopped guest. */
 enum reply_code node_expect_migration(struct node *node, const char *name);
 

@@ -100,8 +100,7 @@ static struct step reconcile_stopped_guest(const struct guest *guest,
 		return SEND_EXITED(DOMAIN_ABSENT);
 	if (job_has_failed(status, JOB_START))
 		return SEND(GMSG_FAILED);
-	if (guest->reserved && guest_may_start(guest, self->nodeid) && !self->draining &&
-	    (!guest->direct_io || self->direct_io_granted))
+	if (guest->reserved && guest_may_start(guest, self->nodeid) && !self->draining)
 		return pick_job_if_needed(status, JOB_START);
 	return pick_job_if_needed(status, JOB_SAVE);
 }
@@ -192,44 +191,6 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 	return reconcile_running_guest(list, guest, status, self);
 }
 
-/*
- * Report direct I/O as unused only if this host has the authoritative definition and no other QEMU
- * process can exist for the guest. Otherwise, the guest may use direct I/O elsewhere.
- */
-bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status)
-{
-	if (guest->state < GUEST_STOPPED || guest->peer || status->info.state == DOMAIN_ABSENT ||
-	    status->info.state == DOMAIN_TRANSITION)
-		return guest->direct_io || status->info.direct_io;
-	return status->info.direct_io;
-}
-
-bool guest_is_paused_for_direct_io(const struct local_status *status)
-{
-	return status->info.paused && status->info.has_pause_mark;
-}
-
-/*
- * libvirt has no hook that could refuse a hot-plugged disk, so pause a guest while its direct I/O
- * is unsafe (safety.rst, D5). Detaching the disk instead would need the guest's cooperation.
- */
-static enum job_kind pick_pause_or_resume_job(const struct guest *guest,
-					      const struct domain_info *info,
-					      const struct self *self)
-{
-	/*
-	 * A migrating guest needs no pause: the target host has already checked the guest's disks,
-	 * and the disks cannot change during the migration.
-	 */
-	if (info->state != DOMAIN_RUNNING || guest->peer || guest->removed)
-		return JOB_NONE;
-	if (info->direct_io && !self->direct_io_granted)
-		return self->direct_io_denied && !info->paused ? JOB_PAUSE : JOB_NONE;
-	if (guest->state != GUEST_RUNNING && guest->state != GUEST_STOPPING)
-		return JOB_NONE;
-	return info->has_pause_mark ? JOB_RESUME : JOB_NONE;
-}
-
 static bool guest_status_needs_broadcast(const struct guest *guest,
 					 const struct local_status *status)
 {
@@ -244,7 +205,6 @@ static bool guest_status_needs_broadcast(const struct guest *guest,
 struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,
 			    const struct local_status *status, const struct self *self)
 {
-	enum job_kind job;
 	struct step step;
 
 	if (guest->peer == self->nodeid)
@@ -255,16 +215,6 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	/* Report a change of guest.unsaved first, so that no host uses a stale guest file. */
 	if (status->unsaved != guest->unsaved)
 		return SEND(GMSG_UPDATE);
-	if (guest_uses_direct_io(guest, status) != guest->direct_io ||
-	    guest_is_paused_for_direct_io(status) != guest->paused)
-		return SEND(GMSG_UPDATE);
-	/*
-	 * Run the pause or resume job even if status->done shows an earlier run, because an
-	 * administrator may resume the guest at any time.
-	 */
-	job = pick_pause_or_resume_job(guest, &status->info, self);
-	if (job && !job_has_failed(status, job))
-		return (struct step){ .job = job };
 	step = reconcile_local_guest(list, guest, status, self);
 	return !step.job && !step.msg && guest_status_needs_broadcast(guest, status) ?
 	       SEND(GMSG_UPDATE) : step;

@@ -19,8 +19,6 @@ enum job_kind {
 	JOB_MIGRATE,
 	JOB_SHUT_DOWN,
 	JOB_DESTROY,
-	JOB_PAUSE,	/* pause the domain because its direct I/O is unsafe */
-	JOB_RESUME,	/* undo JOB_PAUSE */
 	JOB_SCAN,
 	/* The remaining jobs are requested by clients. */
 	JOB_ADD,
@@ -32,9 +30,6 @@ enum job_kind {
 struct domain_info {
 	enum domain_state state;
 	uint32_t memory_mib;
-	bool direct_io;		/* a disk uses O_DIRECT */
-	bool paused;		/* the domain is paused, by this daemon or otherwise */
-	bool has_pause_mark;	/* the metadata shows that JOB_PAUSE paused the domain */
 	bool disks_lost;	/* a disk is on a filesystem that has failed here */
 };
 
@@ -60,8 +55,6 @@ struct self {
 	bool draining;
 	bool forced;		/* the drain may shut down any guest that cannot migrate */
 	bool migrating;		/* the drain is waiting for a migration to finish */
-	bool direct_io_granted;	/* guests may start with direct I/O; see claim.c */
-	bool direct_io_denied;	/* direct I/O has been unsafe for at least DIRECT_IO_WAIT_MS */
 };
 
 /* A job to run or a message to send. @job and @msg are both 0 if there is nothing to do. */
@@ -74,10 +67,6 @@ struct step {
 
 struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,
 			    const struct local_status *status, const struct self *self);
-/* Returns true if this host must report that the guest uses direct I/O (guest.direct_io). */
-bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status);
-/* Returns true if the guest is paused because of JOB_PAUSE. Reported as guest.paused. */
-bool guest_is_paused_for_direct_io(const struct local_status *status);
 /*
  * Returns true if this host is draining and runs @guest, the guest has no host to migrate to, and
  * the drain lacks permission to shut the guest down.

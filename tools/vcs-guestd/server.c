@@ -16,7 +16,6 @@
 #include "virt.h"
 
 #define LOCK		"/run/vcs-guestd.lock"
-#define RESUMES_WHEN	"resumes when direct I/O is safe"
 
 static int listener, poller;
 /* cluster name for error replies; the hook needs it to look up node names */
@@ -24,13 +23,13 @@ static const char *cluster;
 
 /* The guest state that administrators see, derived from enum guest_state and the flags. */
 enum shown_state {
-	SHOWN_WAITING, SHOWN_DEFINING, SHOWN_STARTING, SHOWN_RUNNING, SHOWN_PAUSED, SHOWN_MIGRATING,
+	SHOWN_WAITING, SHOWN_DEFINING, SHOWN_STARTING, SHOWN_RUNNING, SHOWN_MIGRATING,
 	SHOWN_STOPPING, SHOWN_STOPPED, SHOWN_CRASHED, SHOWN_REMOVING,
 };
 
 static const char *const shown_state_names[] = {
 	[SHOWN_WAITING] = "waiting", [SHOWN_DEFINING] = "defining", [SHOWN_STARTING] = "starting",
-	[SHOWN_RUNNING] = "running", [SHOWN_PAUSED] = "paused", [SHOWN_MIGRATING] = "migrating",
+	[SHOWN_RUNNING] = "running", [SHOWN_MIGRATING] = "migrating",
 	[SHOWN_STOPPING] = "stopping", [SHOWN_STOPPED] = "stopped", [SHOWN_CRASHED] = "crashed",
 	[SHOWN_REMOVING] = "removing",
 };
@@ -45,7 +44,7 @@ static enum shown_state guest_get_shown_state(const struct guest *guest)
 	case GUEST_INCOMING:
 		return SHOWN_DEFINING;
 	case GUEST_RUNNING:
-		return guest->paused ? SHOWN_PAUSED : SHOWN_RUNNING;
+		return SHOWN_RUNNING;
 	case GUEST_MIGRATING:
 		return SHOWN_MIGRATING;
 	case GUEST_STOPPING:
@@ -87,8 +86,6 @@ static void format_guest_message(const struct guest_list *list, const struct gue
 		set_error(text, GUESTD_NODE " also has a QEMU process for the guest", guest->peer);
 	else if (*guest->error)
 		set_error(text, "%s", guest->error);
-	else if (guest_get_shown_state(guest) == SHOWN_PAUSED)
-		set_error(text, RESUMES_WHEN);
 	else if (waiting && !any_host_available(list))
 		set_error(text, "waiting for an available host");
 	else if (waiting)
@@ -131,21 +128,13 @@ static json_t *sanitized_json(const char *text)
 	return json_string(copy);
 }
 
-static json_t *guest_json(const struct guest_list *list, const struct guest *guest,
-			  const char *direct_io_error)
+static json_t *guest_json(const struct guest_list *list, const struct guest *guest)
 {
-	enum direct_io_need denied =
-		*direct_io_error ? guest_get_direct_io_need(guest) : DIRECT_IO_UNUSED;
-	enum shown_state state =
-		denied == DIRECT_IO_WANTED ? SHOWN_WAITING : guest_get_shown_state(guest);
+	enum shown_state state = guest_get_shown_state(guest);
 	char reason[TEXT_SIZE], message[TEXT_SIZE];
 
 	format_move_reason(guest, reason);
-	if (denied)
-		set_error(message, "%s%s", direct_io_error,
-			  state == SHOWN_PAUSED ? "; the guest " RESUMES_WHEN : "");
-	else
-		format_guest_message(list, guest, message);
+	format_guest_message(list, guest, message);
 	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:b, s:I, s:I}",
 			 "guest", sanitized_json(guest->name),
 			 "target_state", guest->want_running ? "running" : "stopped",
@@ -153,7 +142,7 @@ static json_t *guest_json(const struct guest_list *list, const struct guest *gue
 			 "migration_host", (json_int_t)guest->peer,
 			 "since", (json_int_t)guest->since,
 			 "placement_reason", reason, "message", message,
-			 "has_error", denied || *guest->error,
+			 "has_error", !!*guest->error,
 			 "prefer", (json_int_t)guest->prefer,
 			 "memory_mib", (json_int_t)guest->memory_mib);
 }
@@ -163,7 +152,7 @@ static int compare_guest_names(const void *a, const void *b)
 	return strcmp((*(struct guest **)a)->name, (*(struct guest **)b)->name);
 }
 
-static json_t *guests_json(const struct guest_list *list, const char *direct_io_error)
+static json_t *guests_json(const struct guest_list *list)
 {
 	const struct guest *guest, *sorted[GUESTS_MAX];
 	json_t *guests = json_array();
@@ -173,7 +162,7 @@ static json_t *guests_json(const struct guest_list *list, const char *direct_io_
 		sorted[nr++] = guest;
 	qsort(sorted, nr, sizeof(*sorted), compare_guest_names);
 	for (i = 0; i < nr; i++)
-		json_array_append_new(guests, guest_json(list, sorted[i], direct_io_error));
+		json_array_append_new(guests, guest_json(list, sorted[i]));
 	return guests;
 }
 
@@ -199,10 +188,9 @@ static json_t *hosts_json(const struct guest_list *list)
 	return hosts;
 }
 
-static json_t *guest_list_json(const struct guest_list *list, const char *direct_io_error)
+static json_t *guest_list_json(const struct guest_list *list)
 {
-	return json_pack("{s:o, s:o}", "guests", guests_json(list, direct_io_error),
-			 "hosts", hosts_json(list));
+	return json_pack("{s:o, s:o}", "guests", guests_json(list), "hosts", hosts_json(list));
 }
 
 void log_guest_change(struct node *node, const struct guest *before, const struct guest *guest)
@@ -313,7 +301,7 @@ static json_t *guests_blocking_drain_json(const struct node *node)
 static void reply_with_guest_list(const struct node *node, const struct job_context *ctx)
 {
 	static const struct guest_list empty;
-	json_t *all = guest_list_json(node->has_list ? &node->list : &empty, node->direct_io_error);
+	json_t *all = guest_list_json(node->has_list ? &node->list : &empty);
 
 	json_object_set_new(all, "cluster", json_string(ctx->cluster));
 	json_object_set_new(all, "local_node", json_integer(node->self.nodeid));
@@ -338,8 +326,6 @@ static void start_add_guest_job(struct node *node, struct job_context ctx, const
 		.kind = JOB_ADD, .guest = { .host = node->self.nodeid, .prefer = prefer },
 	};
 	strcpy(ctx.job.guest.name, name);
-	if (!node->self.direct_io_granted)
-		check_all_nodes_have_dlm_fix(ctx.cluster, ctx.direct_io_error);
 	if (!node->has_list || node->self.draining)
 		send_error(ctx.client,
 			   "this host is not accepting guests: see \"vcsctl guest list\"");
@@ -423,14 +409,13 @@ static void dispatch_client_request(struct node *node, struct job_context ctx,
 	} else if (!strcmp(command, "add")) {
 		start_add_guest_job(node, ctx, name, prefer);
 	} else if (!strcmp(command, "remove")) {
-		request_submit(node, client, GMSG_REMOVE, name, 0, false);
+		request_submit(node, client, GMSG_REMOVE, name, 0);
 	} else if (!strcmp(command, "prefer")) {
-		request_submit(node, client, GMSG_PREFER, name, prefer, false);
+		request_submit(node, client, GMSG_PREFER, name, prefer);
 	} else if (!strcmp(command, "start") && guest_start_is_cold_boot(node, guest)) {
 		send_reply_and_close(client, json_pack("{s:b}", "needs_check", true));
 	} else if (!strcmp(command, "start") || !strcmp(command, "start-checked")) {
-		request_submit(node, client, GMSG_START, name, 0,
-			       vcs_json_true(request, "direct_io"));
+		request_submit(node, client, GMSG_START, name, 0);
 	} else if (!strcmp(command, "check-migration")) {
 		if (guest)
 			start_migration_check(node, ctx, guest);

@@ -94,7 +94,7 @@ void daemon_wake(struct sim_host *m)
 void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
 			   uint32_t prefer)
 {
-	request_submit(m->node, id, kind, vm->name, prefer, false);
+	request_submit(m->node, id, kind, vm->name, prefer);
 	daemon_wake(m);
 }
 
@@ -264,24 +264,6 @@ int hook_run(const char *name, const char *operation)
 {
 	model_fail("unexpected call of %s(): libvirt.c simulates the hook", __func__);
 }
-
-/* These replace claim.c, because no guest of the model uses direct I/O. */
-bool direct_io_group_rejoin(const char *cluster)
-{
-	return true;
-}
-
-bool direct_io_group_leave(void)
-{
-	return true;
-}
-
-int direct_io_group_fd(void)
-{
-	return -1;
-}
-
-void direct_io_group_update(struct node *node, const char *cluster) { }
 
 void workers_set_members(const struct vcs_change *change) { }
 void server_dispatch(struct node *node, const struct job_context *ctx) { }

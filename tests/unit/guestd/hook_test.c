@@ -93,7 +93,7 @@ bool workers_start_job(const struct job_context *ctx)
 	return false;
 }
 
-json_t *__wrap_guestd_hook_request(const char *verb, const char *guest, bool direct_io)
+json_t *__wrap_guestd_request(const char *verb, const char *guest, unsigned int prefer)
 {
 	char reply[1024];
 	ssize_t len;
@@ -104,8 +104,7 @@ json_t *__wrap_guestd_hook_request(const char *verb, const char *guest, bool dir
 	}
 	rewind(stdin);
 	assert_false(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, connection));
-	dprintf(connection[0], "{\"command\": \"%s\", \"guest\": \"%s\", \"direct_io\": %s}",
-		verb, guest, direct_io ? "true" : "false");
+	dprintf(connection[0], "{\"command\": \"%s\", \"guest\": \"%s\"}", verb, guest);
 	server_dispatch(&node, &(struct job_context){ .cluster = "alpha" });
 	while ((len = read(connection[0], reply, sizeof(reply))) < 0) {
 		clock_ms += node_run_pending_work(&node, clock_ms, 0);
@@ -120,11 +119,11 @@ json_t *__wrap_guestd_hook_request(const char *verb, const char *guest, bool dir
 }
 
 /* Provides the domain XML on standard input, as libvirt does. */
-static void set_domain_xml_on_stdin(const char *image_directory, const char *cache)
+static void set_domain_xml_on_stdin(const char *image_directory)
 {
 	FILE *file = fopen("input", "w");
 
-	fprintf(file, "<domain><devices><disk><driver cache='%s'/>", cache);
+	fputs("<domain><devices><disk>", file);
 	fprintf(file, "<source file='%s/disk'/><target dev='vda'/>", image_directory);
 	fputs("</disk></devices></domain>", file);
 	assert_false(fclose(file));
@@ -133,7 +132,7 @@ static void set_domain_xml_on_stdin(const char *image_directory, const char *cac
 
 static void guest_with_unsafe_disks_may_migrate_but_not_boot(void **state)
 {
-	set_domain_xml_on_stdin("/proc", "default");
+	set_domain_xml_on_stdin("/proc");
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 	assert_int_equal(web->state, GUEST_STOPPED);
 	web->host = 2;
@@ -142,58 +141,24 @@ static void guest_with_unsafe_disks_may_migrate_but_not_boot(void **state)
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
 }
 
-/* A guest with direct I/O may start only once its host is granted direct I/O (safety.rst, D5). */
-static void guest_start_is_refused_until_direct_io_is_granted(void **state)
-{
-	uint64_t start_ms;
-
-	set_domain_xml_on_stdin(directory, "none");
-	assert_int_equal(hook_run("web", "prepare"), REFUSED);
-	strcpy(node.direct_io_error, "unsafe");
-	start_ms = clock_ms;
-	assert_int_equal(hook_run("web", "prepare"), REFUSED);
-	assert_in_range(clock_ms - start_ms, 1000, 5000);
-	assert_false(web->direct_io);
-	node.self.direct_io_granted = true;
-	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
-	assert_int_equal(node_get_direct_io_need(&node), DIRECT_IO_IN_USE);
-}
-
-/* A guest that does not use direct I/O on the migration source might use it on the target. */
-static void incoming_migration_is_refused_until_direct_io_is_granted(void **state)
-{
-	const struct local_status source = { .info.state = DOMAIN_RUNNING };
-
-	web->host = 2;
-	web->state = GUEST_RUNNING;
-	set_domain_xml_on_stdin(directory, "directsync");
-	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
-	assert_int_equal(hook_run("web", "prepare"), REFUSED);
-	node.self.direct_io_granted = true;
-	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
-	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
-	assert_true(guest_uses_direct_io(web, &source));
-}
-
 static void errors_show_node_names(void **state)
 {
 	FILE *saved = stderr;
 	char error[128];
 	int status;
 
-	set_domain_xml_on_stdin(directory, "none");
-	strcpy(node.direct_io_error, "{node 2} and {node 3} lack {it}");
+	web->host = 2;
 	stderr = fmemopen(error, sizeof(error), "w");
 	status = hook_run("web", "prepare");
 	fclose(stderr);
 	stderr = saved;
 	assert_int_equal(status, REFUSED);
-	assert_string_equal(error, "vcs-guestd: bee and node 3 lack {it}\n");
+	assert_string_equal(error, "vcs-guestd: web belongs to bee: see \"vcsctl guest list\"\n");
 }
 
 static void disk_check_is_not_skipped_if_daemon_restarts(void **state)
 {
-	set_domain_xml_on_stdin("/proc", "default");
+	set_domain_xml_on_stdin("/proc");
 	next_request_fails = true;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
@@ -384,7 +349,7 @@ static int set_up(void **state)
 	before_delivery = NULL;
 	if (!mkdtemp(strcpy(directory, "/tmp/vcs-hook.XXXXXX")) || chdir(directory))
 		return -1;
-	set_domain_xml_on_stdin(directory, "default");
+	set_domain_xml_on_stdin(directory);
 	return mkdir("vcs-guests", 0700) || mknod("vcs-guests/web.xml", S_IFREG | 0600, 0);
 }
 
@@ -401,8 +366,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(guest_may_start_on_its_assigned_host),
 		TEST(guest_with_unsafe_disks_may_migrate_but_not_boot),
-		TEST(guest_start_is_refused_until_direct_io_is_granted),
-		TEST(incoming_migration_is_refused_until_direct_io_is_granted),
 		TEST(errors_show_node_names),
 		TEST(disk_check_is_not_skipped_if_daemon_restarts),
 		TEST(guest_destroyed_during_start_is_not_reported_as_failed),

@@ -33,12 +33,6 @@
 #define BACKED	"<disk type='file'><source file='/proc/self/cwd/more'/><target dev='vdb'/>" \
 		"<backingStore type='file'><format type='raw'/><source file='/proc/version'/>" \
 		"</backingStore></disk>"
-#define UNCACHED(mode) \
-	"<disk type='file'><driver cache='" mode "'/><source file='/proc/self/cwd/more'/>" \
-	"<target dev='vdb'/></disk>"
-#define UNCACHED_BLOCK \
-	"<disk type='block'><driver cache='none'/><source dev='/dev/sdb'/><target dev='vdb'/>" \
-	"</disk>"
 #define QCOW2(file, rest) \
 	"<disk type='file'><driver type='qcow2'/><source file='/proc/self/cwd/" file "'/>" \
 	"<target dev='vda'/>" rest "</disk>"
@@ -417,31 +411,6 @@ static void only_disks_on_gfs2_are_accepted(void **state)
 	define_domain(BASE BLOCK);
 	assert_non_null(strstr(run_job(JOB_ADD)->error, "is not a file"));
 	assert_int_equal(run_job(JOB_SCAN)->scan.nr_files, 0);
-}
-
-static void guest_with_direct_io_is_detected_and_added_only_if_safe(void **state)
-{
-	static const char *const disks[] = {
-		BASE UNCACHED("none"), BASE UNCACHED("directsync"),
-		BASE MARKED("more", "<shareable/>"),
-		BASE MARKED("more", "<shareable/><driver cache='default'/>"),
-	};
-
-	define_and_save_guest();
-	assert_false(run_job(JOB_QUERY)->info.direct_io);
-	define_domain(BASE UNCACHED_BLOCK);
-	assert_false(run_job(JOB_QUERY)->info.direct_io);
-	define_domain(BASE MARKED("more", "<shareable/><driver cache='writeback'/>"));
-	assert_false(run_job(JOB_QUERY)->info.direct_io);
-	for (size_t i = 0; i < ARRAY_SIZE(disks); i++) {
-		assert_false(unlink("vcs-guests/web.xml"));
-		define_domain(disks[i]);
-		assert_true(run_job(JOB_QUERY)->info.direct_io);
-		strcpy(ctx.direct_io_error, "unsafe");
-		assert_string_equal(run_job(JOB_ADD)->error, "unsafe");
-		*ctx.direct_io_error = '\0';
-		assert_string_equal(run_job(JOB_ADD)->error, "");
-	}
 }
 
 static void only_root_mount_of_cluster_gfs2_is_shared_storage(void **state)
@@ -1223,7 +1192,6 @@ int main(void)
 		TEST(the_last_host_keeps_its_unsaved_definition),
 		TEST(guest_in_post_copy_migration_is_not_reported_as_running),
 		TEST(only_disks_on_gfs2_are_accepted),
-		TEST(guest_with_direct_io_is_detected_and_added_only_if_safe),
 		TEST(only_root_mount_of_cluster_gfs2_is_shared_storage),
 		TEST(localflocks_mount_option_is_detected),
 		TEST(adding_a_guest_disables_its_autostart),

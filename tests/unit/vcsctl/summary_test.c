@@ -242,7 +242,7 @@ static void fence_is_shown_as_either_running_or_blocked(void **state)
 	assert_null(strstr(output, "fencing is blocked"));
 }
 
-#define UNFIXED "'direct_io': {'nodes_without_fix': [1, 2, 3, 4, 5, 6, 7]}"
+#define UNFIXED "'unfixed_modules': ['dlm', 'gfs2']"
 
 static void large_cluster_fits_on_one_screen(void **state)
 {
@@ -264,7 +264,7 @@ static void large_cluster_fits_on_one_screen(void **state)
 	}
 	print_summary(cluster);
 	assert_output_has("40 online: node1, node2, node3, node4, node5, node6 and 34 more");
-	assert_output_has("direct I/O   unsafe; needs vcs-dlm-dkms on node1, node2, ");
+	assert_output_has("modules      UNSAFE: the loaded dlm and gfs2 can lose data");
 	assert_output_has("24 failed: node41, ");
 	assert_output_has("and 21 more; see \"vcsctl fence list\"");
 	assert_output_has("\"vcsctl fence confirm node41\"");

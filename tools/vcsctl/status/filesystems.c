@@ -7,11 +7,11 @@
 #include <glob.h>
 #include <stdio.h>
 #include <unistd.h>
-#include "lib/direct_io.h"
 #include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
 #include "lib/gfs2_mounts.h"
+#include "lib/patch_level.h"
 #include "lib/text.h"
 #include "status.h"
 
@@ -65,42 +65,18 @@ static json_t *group_member_ids(const json_t *groups, const char *group)
 	return ids;
 }
 
-void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster)
+void cluster_add_unfixed_modules(json_t *cluster)
 {
-	struct direct_io_state state = { 0 };
-	json_t *groups, *member, *unfixed;
-	bool has_lockspace = false;
-	uint32_t nodeid = 0;
-	struct vcs_error e;
-	size_t i;
+	static const char *const modules[] = { "dlm", "gfs2" };
+	json_t *unfixed = json_array();
+	char dir[32];
 
-	/*
-	 * Report nothing if vcs_dlm is loaded, because that module always has a DLM with the direct
-	 * I/O fix. vcs-dlmd advertises the fix by joining DLM_FIX_GROUP, but vcs_dlm does not, so
-	 * its nodes would appear to lack the fix.
-	 */
-	if (!cluster_in_state(cluster, "member") || vcs_dlm_is_loaded())
-		return;
-	groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, vcs_json_str(cluster, "cluster"), &e);
-	json_array_foreach(groups, i, member)
-		if (!group_member_has_departed(member))
-			direct_io_add_group_member(&state, vcs_json_str(member, "listener"),
-						   vcs_json_int(member, "nodeid"));
-	json_decref(groups);
-	for (i = 0; i < state.nr_nodes; i++)
-		has_lockspace |= state.nodes[i].groups & IN_LOCKSPACE;
-	if (!has_lockspace || state.overflow)
-		return;
-	/*
-	 * List the nodes that lack the direct I/O fix. Skip a node that has not joined a lockspace
-	 * yet: that node is not using the DLM, and may yet be refused the mount.
-	 */
-	unfixed = json_array();
-	while ((nodeid = direct_io_next_node_without_fix(&state, IN_LOCKSPACE, nodeid)))
-		json_array_append_new(unfixed, json_integer(nodeid));
-	json_object_set_new(cluster, "direct_io",
-			    json_pack("{s:b, s:b, s:o}", "safe", !json_array_size(unfixed),
-				      "claimed", !!state.claimant, "nodes_without_fix", unfixed));
+	for (size_t i = 0; i < sizeof(modules) / sizeof(*modules); i++) {
+		snprintf(dir, sizeof(dir), "/sys/module/%s", modules[i]);
+		if (!access(dir, F_OK) && !loaded_module_has_fixes(modules[i]))
+			json_array_append_new(unfixed, json_string(modules[i]));
+	}
+	json_object_set_new(cluster, "unfixed_modules", unfixed);
 }
 
 static json_t *filesystem_new(const char *name, const char *type, const char *state, json_t *ids)

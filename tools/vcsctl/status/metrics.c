@@ -67,9 +67,9 @@ static double metric_votes_needed(const json_t *cluster)
 
 static double metric_direct_io_safe(const json_t *cluster)
 {
-	const json_t *direct_io = json_object_get(cluster, "direct_io");
+	const json_t *unfixed = json_object_get(cluster, "unfixed_modules");
 
-	return direct_io ? vcs_json_true(direct_io, "safe") : -1;
+	return unfixed ? !json_array_size(unfixed) : -1;
 }
 
 static double metric_node_suspect(const json_t *node)
@@ -111,7 +111,7 @@ static const struct metric metrics[] = {
 	  VCS_CMD_GET_CLUSTER, metric_votes_expected, { NULL } },
 	{ "vcs_votes_needed", "Votes needed for quorum.",
 	  VCS_CMD_GET_CLUSTER, metric_votes_needed, { NULL } },
-	{ "vcs_direct_io_safe", "Whether all nodes that use the DLM have the fix for direct I/O.",
+	{ "vcs_direct_io_safe", "Whether the DLM and GFS2 modules of this node have the fixes.",
 	  VCS_CMD_GET_CLUSTER, metric_direct_io_safe, { NULL } },
 	{ "vcs_node_suspect", "Whether this member has stopped sending heartbeats.",
 	  VCS_CMD_GET_NODE, metric_node_suspect, { "nodeid" } },
@@ -242,7 +242,7 @@ static void metrics_print(struct vcsctl *ctl, FILE *out)
 	if (!clusters)
 		clusters = json_array();
 	json_array_foreach(clusters, i, cluster)
-		cluster_add_direct_io_status(ctl, cluster);
+		cluster_add_unfixed_modules(cluster);
 	add_configured_clusters(clusters);
 	for (i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
 		print_metric(out, ctl, &metrics[i], clusters);

@@ -13,10 +13,10 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include "lib/direct_io.h"
 #include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
+#include "lib/patch_level.h"
 #include "vcsctl/node_name.h"
 #include "status.h"
 
@@ -66,7 +66,7 @@ static const struct explanation {
 	{ "dlm-deadlock:",
 	  "the DLM on {node} has a deadlock on a file's lock, so every access to that file hangs",
 	  "run \"vcsctl fence node {arg}\" on another node; to prevent this, install "
-	  DLM_FIX_PACKAGE " on all nodes",
+	  FIXED_MODULES_PACKAGE " on all nodes",
 	  true },
 	{ "replay:", "recovery cannot continue until {node} has replayed a failed node's journal",
 	  "wait; if this persists, check the storage paths of {node}", true },

@@ -172,7 +172,7 @@ static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool v
 		json_object_set_new(cluster, "present_votes",
 				    json_integer(count_present_votes(s.nodes)));
 	json_object_set_new(cluster, "filesystems", filesystems_collect(ctl, cluster, listeners));
-	cluster_add_direct_io_status(ctl, cluster);
+	cluster_add_unfixed_modules(cluster);
 	if (!ctl->json) {
 		s.waited_ms = stall_age_ms(ctl, cluster);
 		s.fence_daemon = fence_daemon_state();

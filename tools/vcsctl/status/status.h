@@ -91,11 +91,8 @@ const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t 
 /* Returns this node's filesystems and lockspaces. @listeners is the dump of the listeners. */
 json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners);
 
-/*
- * If any node has a lockspace, add a "direct_io" object to @cluster. The object says whether direct
- * I/O is safe, and lists the nodes whose DLM lacks the direct I/O fix.
- */
-void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster);
+/* Add "unfixed_modules" to @cluster: those of dlm and gfs2 that are loaded, but lack the fixes. */
+void cluster_add_unfixed_modules(json_t *cluster);
 
 bool fence_daemon_is_running(void);
 

@@ -8,7 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <time.h>
-#include "lib/direct_io.h"
+#include "lib/patch_level.h"
 #include "vcsctl/node_name.h"
 #include "summary.h"
 
@@ -503,23 +503,16 @@ static void print_filesystems(const struct summary *s)
 		print_field(s, "", "and %zu more; see \"vcsctl status -v\"", total - nr);
 }
 
-static void print_direct_io(const struct summary *s)
+static void print_unfixed_modules(const struct summary *s)
 {
-	const json_t *direct_io = json_object_get(s->cluster, "direct_io");
-	char names[FIELD_MAX] = "";
+	const json_t *unfixed = json_object_get(s->cluster, "unfixed_modules");
+	const char *first = json_string_value(json_array_get(unfixed, 0));
+	const char *second = json_string_value(json_array_get(unfixed, 1));
 
-	if (!direct_io)
-		return;
-	append_node_names(s, names, json_object_get(direct_io, "nodes_without_fix"));
-	if (*names)
-		print_field(s, "direct I/O", "%s; needs " DLM_FIX_PACKAGE " on %s",
-			    vcs_json_true(direct_io, "claimed") ? "UNSAFE and in use" : "unsafe",
-			    names);
-	else if (vcs_json_true(direct_io, "claimed"))
-		print_field(s, "direct I/O",
-			    "safe; guests use direct I/O, so nodes without the DLM fix cannot mount GFS2");
-	else
-		print_field(s, "direct I/O", "safe");
+	if (first)
+		print_field(s, "modules",
+			    "UNSAFE: the loaded %s%s%s can lose data, so new mounts are refused; %s",
+			    first, second ? " and " : "", second ?: "", FIXED_MODULES_REMEDY);
 }
 
 static void print_guest_counts(const struct summary *s, const json_t *guests)
@@ -835,7 +828,7 @@ void summary_print(const struct summary *s)
 	print_links(s);
 	print_fencing(s);
 	print_filesystems(s);
-	print_direct_io(s);
+	print_unfixed_modules(s);
 	print_guests(s);
 	print_wait_cause(s);
 	advise_next_step(s, next_step);
