@@ -88,6 +88,17 @@ def test_unsafe_settings_are_refused_until_they_are_corrected(lab):
 
 
 @pytest.mark.slow
+def test_check_warns_if_the_multipath_device_of_a_filesystem_does_not_queue(lab):
+    cluster, host = ReserveCluster(lab).start(), lab.hosts[1]
+    cluster.mount(1)
+    assert 'multipath device' not in host.try_run('exec vcsctl check lab', 120)[1]
+    host.run('exec multipathd disablequeueing map disk1')
+    report = host.try_run('exec vcsctl check lab', 120)[1]
+    assert re.search('^WARN .* disk1, which does not queue .*"no_path_retry queue"',
+                     report, re.M), report
+
+
+@pytest.mark.slow
 @without_dlm
 def test_node_with_a_duplicate_initiator_name_does_not_replace_the_owners_key(lab):
     """Node 3 uses node 2's initiator name.

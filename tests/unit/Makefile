@@ -81,6 +81,7 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
 $(unit)/vcsctl/membership_test: mocked += bootstrap_record_check
+$(unit)/vcsctl/multipath_test: mocked += open ioctl check_report
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster_raw nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \

@@ -19,7 +19,6 @@ static struct gfs2_mount gfs2_mount_from_libmount(struct libmnt_fs *fs)
 		.subtree = strcmp(mnt_fs_get_root(fs), "/"),
 		.read_only = !strncmp(mnt_fs_get_fs_options(fs), "ro", 2),
 		.local_locks = mnt_fs_match_options(fs, "localflocks"),
-		.panics_on_error = mnt_fs_match_options(fs, "errors=panic"),
 	};
 }
 

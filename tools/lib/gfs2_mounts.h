@@ -14,7 +14,6 @@ struct gfs2_mount {
 	bool subtree;		/* a bind mount of a part of the filesystem */
 	bool read_only;		/* the whole filesystem is read-only, not just this mount */
 	bool local_locks;	/* "localflocks": POSIX locks are not visible to other nodes */
-	bool panics_on_error;	/* "errors=panic": the kernel panics instead of withdrawing */
 };
 
 /* Calls @fn for each GFS2 mount, oldest first. Stops and returns true when @fn returns true. */

@@ -64,7 +64,7 @@ const char *multipath_check_settings(const char *map)
 	snprintf(prefix, sizeof(prefix), "%s:", map);
 	if (!multipathd_command(prefix, value, "show maps raw format %%d:%%Q"))
 		return "multipathd is not monitoring this disk; start multipathd";
-	/* Without queueing, an array stall would fail I/O and make GFS2 withdraw on all nodes. */
+	/* Without queueing, an array stall would fail I/O and make GFS2 panic on all nodes. */
 	if (strcmp(value, "on"))
 		return "set \"no_path_retry queue\" in /etc/multipath.conf";
 	/*

@@ -45,6 +45,8 @@ void check_fencing_setup(struct check *check);
 void check_network(struct check *check);
 void check_links(struct check *check);
 void check_dlm(struct check *check);
+/* @device is the sysfs directory of the block device that holds @filesystem. */
+void check_multipath_queueing(struct check *check, const char *filesystem, const char *device);
 void check_guests(struct check *check);
 void check_host(struct check *check);
 void check_patched_modules(struct check *check);

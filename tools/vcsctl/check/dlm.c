@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl check: vcs-dlmd, the GFS2 mount options, and the DLM's TCP port.
+ * vcsctl check: vcs-dlmd, the disks of the mounted filesystems, and the DLM's TCP port.
  *
  * GFS2 needs TCP connectivity between the DLMs of all members. A refused connection counts as
  * success: the DLM listens only while a filesystem is mounted, and the TCP reset shows that no
@@ -11,8 +11,6 @@
 #include <netdb.h>
 #include <unistd.h>
 #include "lib/file.h"
-#include "lib/gfs2_mounts.h"
-#include "lib/text.h"
 #include "vcsctl/probe.h"
 #include "vcsctl/status/status.h"
 #include "check.h"
@@ -79,42 +77,19 @@ static void check_dlmd_stop_is_not_pending(struct check *check)
 	pclose(pipe);
 }
 
-struct error_mode_check {
-	struct check *check;
-	dev_t dev;
-};
-
-/* Warn if a mount lacks errors=panic, which keeps a GFS2 withdrawal safe (safety.rst, S8). */
-static bool warn_unless_mount_panics_on_error(const struct gfs2_mount *mount, void *arg)
+static void check_filesystem_disks(struct check *check)
 {
-	const struct error_mode_check *search = arg;
-	char path[256];
-
-	if (mount->dev != search->dev)
-		return false;
-	snprintf(path, sizeof(path), "%s", mount->path);
-	text_sanitize(path);
-	if (!mount->panics_on_error)
-		check_report(search->check, CHECK_WARN, "GFS2",
-			     "%s is mounted without errors=panic, so a disk error on this node can lose synced writes; run \"mount -o remount,errors=panic %s\" and add the option to /etc/fstab",
-			     path, path);
-	return true;
-}
-
-static void check_filesystems_panic_on_error(struct check *check)
-{
-	struct error_mode_check search = { .check = check };
-	char path[256], protocol[16];
+	char path[256], devno[32];
 	glob_t dirs;
 
 	snprintf(path, sizeof(path), "/sys/fs/gfs2/%s:*", check->conf->cluster);
 	if (glob(path, 0, NULL, &dirs))
 		return;
 	for (char **dir = dirs.gl_pathv; *dir; dir++) {
-		file_read_line(protocol, sizeof(protocol), "%s/lock_module/proto_name", *dir);
-		snprintf(path, sizeof(path), "%s/id", *dir);
-		if (!strcmp(protocol, "lock_dlm") && file_read_devno(&search.dev, path))
-			gfs2_mounts_find(warn_unless_mount_panics_on_error, &search);
+		if (!file_read_line(devno, sizeof(devno), "%s/id", *dir))
+			continue;
+		snprintf(path, sizeof(path), "/sys/dev/block/%s", devno);
+		check_multipath_queueing(check, strchr(*dir, ':') + 1, path);
 	}
 	globfree(&dirs);
 }
@@ -130,7 +105,7 @@ void check_dlm(struct check *check)
 		check_report(check, CHECK_FAIL, "GFS2", DLMD_MISSING_TEXT "; " DLMD_MISSING_REMEDY,
 			     check->conf->cluster);
 	check_dlmd_stop_is_not_pending(check);
-	check_filesystems_panic_on_error(check);
+	check_filesystem_disks(check);
 	/* Skip the port test unless the DLM is loaded or built in. */
 	if (access("/sys/kernel/dlm", F_OK))
 		return;
