@@ -9,8 +9,8 @@ import pytest
 
 import support
 
-# The commit of the latest release or, until the first release, of the latest incompatible change.
-COMMIT = '45568c1e039eb7db7168a34ed069f1268937d31a'
+# The commit of the latest release.
+COMMIT = '7275805d383119ac9d37c1c50989a7946ef47f87'
 
 
 @functools.cache

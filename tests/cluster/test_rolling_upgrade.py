@@ -2,6 +2,7 @@
 """A cluster is upgraded from the baseline version to this tree while GFS2 is in use.
 
 The steps are those of "Upgrading VCS" in maintenance.rst: one node at a time, but without packages.
+The baseline has its default installation, with the kernel's own DLM and GFS2.
 """
 
 import pathlib
@@ -33,11 +34,12 @@ def install_baseline_version(node):
     built = support.run(baseline.tree() / 'scripts/module-build', host_kernel.flavour,
                         host_kernel.tree)
     node.host.install_modules(kernel.read_stripped_modules(pathlib.Path(built)))
+    node.host.use_stock_modules('dlm', 'gfs2')
     install_tools(node, baseline.tree())
 
 
 def upgrade_tools(node):
-    """Switch to the new daemons while the old modules are loaded and GFS2 is mounted."""
+    """Switch to the new daemons while GFS2 is mounted."""
     install_tools(node, TOP)
     node.fenced.kill()
     node.fenced.wait()
@@ -46,15 +48,16 @@ def upgrade_tools(node):
     assert 'member, quorate' in node.host.run('exec vcsctl status')
 
 
-def upgrade_modules(filesystem, node):
+def reboot_into_new_modules(filesystem, node, tools):
+    """A host boots with this tree's modules. It gets the programs of the tree `tools`."""
+    cluster = filesystem.cluster
     filesystem.finish(node.nodeid)
-    node.dlmd.kill()
-    node.dlmd.wait()
-    node.unload_modules()
-    node.host.install_modules(node.host.kernel.project_modules())
-    node.prepare()
-    filesystem.cluster.join(node.nodeid)
-    gfs2.start_dlmd(filesystem.cluster, node.nodeid)
+    node.host.kill()
+    filesystem.lab.boot(node.nodeid)
+    install_tools(node, tools)
+    cluster.prepare(node.nodeid)
+    cluster.join(node.nodeid)
+    gfs2.start_dlmd(cluster, node.nodeid)
     filesystem.mount(node.nodeid)
     filesystem.start_per_node_writers(node.nodeid)
 
@@ -78,17 +81,26 @@ def test_rolling_upgrade_keeps_gfs2_available(lab):
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_shared_writers(1, 2)
 
+    # Node 1 gets the new daemons first. Its mount continues with the stock modules.
+    upgrade_tools(cluster[1])
+    assert cluster[1].query('status')['unfixed_modules'] == ['dlm', 'gfs2']
+    filesystem.write_on_all()
+
+    # Node 3 gets the new modules first. The old vcs-guestd depends on the old vcs-dlmd to accept
+    # them as safe for direct I/O.
+    reboot_into_new_modules(filesystem, cluster[3], baseline.tree())
+    assert cluster[2].query('status')['direct_io']['nodes_without_fix'] == [1, 2]
+    filesystem.write_on_all()
     upgrade_tools(cluster[3])
     filesystem.write_on_all()
-    upgrade_modules(filesystem, cluster[3])
-    filesystem.write_on_all()
-    # Nodes with the old version recover a failed node that ran the new version.
-    fail_and_rejoin(filesystem, 3)
-    # One old and one new node recover a failed node that ran the old version.
-    fail_and_rejoin(filesystem, 2)
-    upgrade_tools(cluster[1])
-    upgrade_modules(filesystem, cluster[1])
 
+    # The stock modules recover a failed node that ran the fixed modules.
+    fail_and_rejoin(filesystem, 3)
+    # The stock and the fixed modules together recover a node that ran the old version.
+    fail_and_rejoin(filesystem, 2)
+    reboot_into_new_modules(filesystem, cluster[1], TOP)
+
+    assert not any(node.query('status')['unfixed_modules'] for node in cluster)
     filesystem.write_on_all()
     filesystem.verify_synced_writes(1)
     fenced = lab.events.find(r'^off (\d+) requested', source='power')
