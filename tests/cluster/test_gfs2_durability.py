@@ -108,6 +108,7 @@ def test_fdatasync_of_an_overwrite_flushes_the_disk(lab):
 @pytest.mark.parametrize('flags', ['append', pytest.param('append,direct', marks=pytest.mark.slow)])
 def test_concurrent_appends_overwrite_nothing(lab, flags):
     filesystem, count = gfs2.Gfs2(Cluster(lab)).start(), 100
+    lab.hosts[1].run(f'touch {FILE}')
     lab.run_on_all(f'for i in $(seq {count}); do printf "%511s\\n" $NODEID.$i; done >/tmp/lines')
     lab.run_on_all(f'exec dd if=/tmp/lines of={FILE} bs=512 oflag={flags} conv=notrunc')
     assert sorted(lab.hosts[1].run(f'tr -d " " <{FILE}').split()) == sorted(
@@ -136,8 +137,8 @@ def test_survivors_use_the_space_of_a_failed_node_on_a_full_filesystem(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     fill = f'! dd if=/dev/zero of={MOUNT_POINT}/$NODEID.$$ bs=1M 2>/tmp/error && cat /tmp/error'
     since = lab.cursor()
-    lab.hosts[VICTIM].spawn(f'exec 3>{FILE}; head -c 16M /dev/zero >&3; rm {FILE}; sync; '
-                            'echo deleted; exec sleep 3600', 'holder')
+    lab.hosts[VICTIM].spawn(f'exec 3>{FILE}; head -c {16 << 20} /dev/zero >&3 && rm {FILE} && '
+                            'sync && echo deleted && exec sleep 3600', 'holder')
     lab.wait_for('deleted', VICTIM, 'holder', since)
     assert all('No space left' in output for output in lab.run_on_all(fill, timeout=300).values())
 
@@ -152,7 +153,7 @@ def test_survivors_use_the_space_of_a_failed_node_on_a_full_filesystem(lab):
 @pytest.mark.lab(portable=True)
 def test_fstrim_discards_only_free_blocks_while_other_nodes_write(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
-    lab.hosts[2].run(f'yes discarded | head -c 1M >{FILE} && sync && rm {FILE} && sync')
+    lab.hosts[2].run(f'yes discarded | head -c {1 << 20} >{FILE} && sync && rm {FILE} && sync')
     filesystem.start_per_node_writers()
     filesystem.start_shared_writers()
     lab.hosts[1].run(f'exec fstrim {MOUNT_POINT}', 120)

@@ -95,32 +95,24 @@ def test_freeze_on_the_replaying_node_completes(lab):
 @pytest.mark.slow
 @pytest.mark.lab(any_manager=True, fix='freeze-glock-twice')
 def test_freeze_that_finds_a_dirty_journal_tries_again(lab):
-    """Nothing writes, so the freeze gets as far as the journals while the replay is held up."""
-    cluster = start_cluster(lab, None)
-    filesystem = gfs2.Gfs2(cluster)
+    """Node 1 has cached the glocks of the journals, so it examines them during the replay."""
+    filesystem, host = gfs2.Gfs2(start_cluster(lab, None)), lab.hosts[1]
     filesystem.mkfs()
-    journal = gfs2.find_journals(lab.disk)[2]
-    filesystem.mount()
-    for host in lab.hosts.values():
-        host.forbid_message('original: ')
-    # Let each node cache the glocks of all journals.
-    for host in lab.hosts.values():
-        host.run(FREEZE)
-        host.run(THAW)
+    journal = gfs2.find_journals(lab.disk)[1]
+    filesystem.mount(1, 3)
+    host.forbid_message('original: ')
+    host.run(FREEZE)
+    host.run(THAW)
+
     since = lab.cursor()
-    fail_node_3(filesystem)
-    for nodeid in 1, 2:
-        lab.disk.hold(nodeid, journal, gfs2.JOURNAL_BYTES)
-    replayer = lab.wait_for('Replaying journal', None, 'kernel', since).nodeid
-    freezer = 3 - replayer
-    lab.disk.release(freezer)
-    freeze = lab.hosts[freezer].start(FREEZE)
-    lab.sleep(1)
-    lab.disk.release(replayer)
-    freeze.result(10)
-    assert lab.events.find('waiting for recovery before freeze', freezer, 'kernel', since)
-    lab.hosts[freezer].run(THAW)
-    filesystem.write_on_all([1, 2])
+    fail_node_3(filesystem, [1])
+    lab.disk.hold(1, journal, gfs2.JOURNAL_BYTES)
+    freeze = host.start(FREEZE)
+    lab.wait_for('waiting for recovery before freeze', 1, 'kernel', since)
+    lab.disk.release(1)
+    freeze.result(RECOVERY_SECONDS)
+    host.run(THAW)
+    filesystem.write_on_all([1])
     filesystem.verify_synced_writes(1)
     assert fence_targets(lab) == {3}
 
