@@ -93,7 +93,7 @@ def test_freeze_on_the_replaying_node_completes(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(any_manager=True, fix='freeze-glock-twice')
+@pytest.mark.lab(kernel_dlm=True, fix='freeze-glock-twice')
 def test_freeze_that_finds_a_dirty_journal_tries_again(lab):
     """Node 1 has cached the glocks of the journals, so it examines them during the replay."""
     filesystem, host = gfs2.Gfs2(start_cluster(lab, None)), lab.hosts[1]

@@ -57,7 +57,6 @@ def read_first_letters(host, names, direct=False):
 @with_vcs_dlmd
 @pytest.mark.parametrize('new_master', ['reader', 'either survivor'])
 @pytest.mark.lab(any_manager=True)
-@pytest.mark.lab(fix='keep-the-granted-mode')
 def test_direct_io_lock_conversion_survives_a_failure_of_the_lock_master(lab, new_master):
     """Node 3 is the master of all locks, and fails before node 1 converts its locks."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
