@@ -105,6 +105,8 @@ class Lab:
         self.kernel_arguments = ['quiet', 'loglevel=5', 'panic=-1', 'printk.devkmsg=on',
                                  # This is Debian's default. vcs-dlmd needs it to replay journals.
                                  'bdev_allow_write_mounted=1',
+                                 # On an installed Debian, vcs-tools sets this.
+                                 *([] if needs.debian else ['oops=panic']),
                                  'log_buf_len=4M', *([] if needs.kmemleak else ['kmemleak=off'])]
         # Compile now, before _set_up() binds this process to one CPU or raises its priority.
         initramfs.build(self.kernel, self.software)
