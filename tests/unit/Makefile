@@ -80,15 +80,19 @@ $(unit)/vcsctl/module_test: mocked += popen pclose file_read_line vcs_client_ope
 $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
-$(unit)/vcsctl/membership_test: mocked += bootstrap_record_check
 $(unit)/vcsctl/multipath_test: mocked += open ioctl check_report
+$(unit)/vcsctl/membership_test: mocked += bootstrap_record_check modules_are_installed \
+	grub_default_kernel cluster_lock_try
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster_raw nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \
 	agent_run declared_off_hold declared_off_add
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_and_fence override_verify_single_node_join next_kernel_without_modules
-$(unit)/vcsctl/patched_modules_test: mocked += geteuid glob uname
+$(unit)/vcsctl/patched_modules_test: mocked += geteuid glob uname check_report \
+	patched_package_is_installed patched_modules_are_installed patched_loaded_version \
+	patched_installed_version patched_build_error module_differs_from_installed_file \
+	module_try_load grub_default_kernel
 $(unit)/vcsctl/quorum_test: mocked += nodelist_change_begin resolve_node_or_exit \
 	nodelist_change_apply nodelist_change_end \
 	get_node_label node_name override_verify_and_fence vcsctl_is_quorate vcsctl_dump \

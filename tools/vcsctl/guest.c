@@ -584,13 +584,22 @@ static int refuse_if_leave_loses_quorum(struct vcsctl *ctl, const char *name)
  */
 static int prompt_if_next_kernel_lacks_modules(bool forced)
 {
-	const char *release = next_kernel_without_modules(), *input;
+	const char *release = next_kernel_without_modules(), *boots, *reason, *input;
+	bool can_join;
 	char line[16];
 
 	if (!release)
 		return VCSCTL_OK;
-	fprintf(stderr, "This host CANNOT REJOIN after a reboot: %s\n",
-		module_not_installed_text(release));
+	can_join = modules_are_installed(release);
+	reason = can_join ? patched_not_installed_text(release) :
+			    module_not_installed_text(release);
+	boots = grub_default_kernel();
+	if (*boots && strcmp(boots, release)) {
+		fprintf(stderr, "GRUB will boot kernel %s, because %s\n", boots, reason);
+		return VCSCTL_OK;
+	}
+	fprintf(stderr, "This host CANNOT %s after a reboot: %s\n",
+		can_join ? "MOUNT GFS2" : "REJOIN", reason);
 	if (forced || !isatty(STDIN_FILENO))
 		return VCSCTL_OK;
 	input = vcsctl_prompt("Type yes to drain it anyway: ", line, sizeof(line));

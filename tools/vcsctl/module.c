@@ -13,6 +13,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 #include "lib/file.h"
+#include "lib/patch_level.h"
 #include "lib/record_dirs.h"
 #include "module.h"
 
@@ -20,9 +21,8 @@
 #define DKMS_BUILD	"/usr/lib/vcs/dkms-build"
 /* dkms-build writes an error file here for each kernel for which the build failed. */
 #define BUILD_ERROR_DIR	STATE_DIR "/not-built/"
-/* The build script and the error directory of a patched module, whose name replaces %s. */
-#define PATCHED_DKMS_BUILD	"/usr/lib/vcs/%s-dkms-build"
-#define PATCHED_BUILD_ERROR_DIR	STATE_DIR "/%s/not-built/"
+#define PATCHED_DKMS_BUILD	"/usr/lib/vcs/dlm-dkms-build"
+#define PATCHED_BUILD_ERROR_DIR	STATE_DIR "/dlm/not-built/"
 
 #define SECURE_BOOT \
 	"Secure Boot rejects the module because its signing key is not enrolled. Run \"mokutil --import /var/lib/dkms/mok.pub\" and reboot; secure-boot.rst in /usr/share/doc/vcs-dkms describes the enrollment prompts"
@@ -74,25 +74,44 @@ bool module_differs_from_installed_file(const char *name)
 	return *installed && strcmp(loaded, installed);
 }
 
-bool modules_are_installed(const char *release)
+static bool modinfo_finds(const char *release, const char *names)
 {
 	char command[NAME_MAX + 100], line[2];
 
-	snprintf(command, sizeof(command),
-		 "/sbin/modinfo -k '%s' vcs vcs_cman vcs_userbridge vcs_reserve >/dev/null 2>&1",
-		 release);
+	snprintf(command, sizeof(command), "/sbin/modinfo -k '%s' %s >/dev/null 2>&1", release,
+		 names);
 	return run_shell_command(command, line, sizeof(line));
 }
 
-/* Only the newest kernel is checked, because the boot loader boots it by default. */
+bool modules_are_installed(const char *release)
+{
+	return modinfo_finds(release, "vcs vcs_cman vcs_userbridge vcs_reserve");
+}
+
+const char *grub_default_kernel(void)
+{
+	static char release[NAME_MAX + 1];
+
+	run_shell_command("/usr/lib/vcs/boot-kernel current 2>/dev/null", release, sizeof(release));
+	return release;
+}
+
+static bool lacks_modules(const char *release, const char *running)
+{
+	return (strcmp(release, running) && !modules_are_installed(release)) ||
+	       (patched_package_is_installed() && !patched_modules_are_installed(release));
+}
+
 const char *next_kernel_without_modules(void)
 {
+	const char *release = grub_default_kernel();
 	static char newest[NAME_MAX + 1];
 	struct utsname running;
-	const char *release;
 	glob_t kernels;
 
 	uname(&running);
+	if (*release && lacks_modules(release, running.release))
+		return strcpy(newest, release);
 	snprintf(newest, sizeof(newest), "%s", running.release);
 	if (glob("/lib/modules/*/kernel", 0, NULL, &kernels))
 		return NULL;
@@ -102,7 +121,7 @@ const char *next_kernel_without_modules(void)
 			snprintf(newest, sizeof(newest), "%s", release);
 	}
 	globfree(&kernels);
-	return strcmp(newest, running.release) && !modules_are_installed(newest) ? newest : NULL;
+	return lacks_modules(newest, running.release) ? newest : NULL;
 }
 
 const char *module_not_installed_text(const char *release)
@@ -145,12 +164,16 @@ const char *module_retry_load_and_diagnose(void)
 	       "module vcs was not loaded, so vcsctl has loaded it; run this command again";
 }
 
-bool patched_package_is_installed(const char *name)
+bool patched_package_is_installed(void)
 {
-	char script[100];
+	return !access(PATCHED_DKMS_BUILD, X_OK);
+}
 
-	snprintf(script, sizeof(script), PATCHED_DKMS_BUILD, name);
-	return !access(script, X_OK);
+/* The package installs all three modules or none, and the kernel has no vcs_dlm of its own. */
+bool patched_modules_are_installed(const char *release)
+{
+	return modinfo_finds(release, "dlm gfs2 vcs_dlm") &&
+	       module_version_has_fixes(patched_installed_version("dlm", release));
 }
 
 const char *patched_loaded_version(const char *name)
@@ -176,12 +199,21 @@ const char *patched_installed_version(const char *name, const char *release)
 	return version;
 }
 
-const char *patched_build_error_text(const char *name, const char *release)
+const char *patched_build_error(const char *release)
 {
 	static char error[400];
 
-	file_read_line(error, sizeof(error), PATCHED_BUILD_ERROR_DIR "%s", name, release);
-	if (!*error)
-		snprintf(error, sizeof(error), "build it with " PATCHED_DKMS_BUILD, name);
+	file_read_line(error, sizeof(error), PATCHED_BUILD_ERROR_DIR "%s", release);
 	return error;
+}
+
+const char *patched_not_installed_text(const char *release)
+{
+	const char *error = patched_build_error(release);
+	static char reason[800];
+
+	snprintf(reason, sizeof(reason),
+		 "the fixed DLM and GFS2 are not installed for kernel %s: %s", release,
+		 *error ? error : "build them with " PATCHED_DKMS_BUILD);
+	return reason;
 }

@@ -7,9 +7,11 @@
 
 /* Whether all VCS kernel modules are installed for kernel @release. */
 bool modules_are_installed(const char *release);
+/* Returns the release that GRUB boots instead of the newest kernel, or "". */
+const char *grub_default_kernel(void);
 /*
- * Returns the release of the kernel that boots next, if that kernel is newer than the running
- * kernel and lacks the modules. Otherwise, returns NULL.
+ * Returns the release of GRUB's default kernel, or else of the newest kernel, if that kernel lacks
+ * the modules of vcs-dkms or vcs-dlm-dkms. Otherwise, returns NULL.
  */
 const char *next_kernel_without_modules(void);
 /* Return the version of the loaded or the installed vcs.ko, or "" if there is none. */
@@ -24,19 +26,19 @@ const char *module_retry_load_and_diagnose(void);
 /* Returns an error message and remedy for a vcs.ko that is not installed for kernel @release. */
 const char *module_not_installed_text(const char *release);
 
+/* The package vcs-dlm-dkms, which replaces the kernel's DLM and GFS2 with patched modules. */
+bool patched_package_is_installed(void);
+bool patched_modules_are_installed(const char *release);
 /*
- * The following functions describe a module of the kernel that the package vcs-NAME-dkms replaces
- * with a patched one. @name is "dlm" or "gfs2".
- */
-bool patched_package_is_installed(const char *name);
-/*
- * Return the version of the loaded module, or of the one that modprobe would load on kernel
+ * Return the version of the loaded module @name, or of the one that modprobe would load on kernel
  * @release. Only the patched module has a version; for the stock module, the result is "".
  * patched_loaded_version() returns NULL if the module is not loaded.
  */
 const char *patched_loaded_version(const char *name);
 const char *patched_installed_version(const char *name, const char *release);
-/* Returns the module's build error for kernel @release, or else advice on how to build it. */
-const char *patched_build_error_text(const char *name, const char *release);
+/* Returns the reason why the latest build for kernel @release failed, or "". */
+const char *patched_build_error(const char *release);
+/* Returns an error message and remedy for a kernel that lacks the patched modules. */
+const char *patched_not_installed_text(const char *release);
 
 #endif

@@ -228,6 +228,25 @@ static void kernel_errors_name_the_cluster_or_node_argument(void **state)
 	assert_output("vcsctl: node 2: not now");
 }
 
+static bool core_modules_installed;
+static const char *grub_default = "";
+
+bool __wrap_modules_are_installed(const char *)
+{
+	return core_modules_installed;
+}
+
+const char *__wrap_grub_default_kernel(void)
+{
+	return grub_default;
+}
+
+/* End each drain before it unmounts the filesystems of the build machine. */
+int __wrap_cluster_lock_try(void *, void *, const char *, const char *)
+{
+	return VCSCTL_TIMEOUT;
+}
+
 static void drain_prompts_if_next_kernel_lacks_modules(void **state)
 {
 	(void)state;
@@ -235,6 +254,20 @@ static void drain_prompts_if_next_kernel_lacks_modules(void **state)
 	assert_int_equal(vcsctl(&cmd_node_drain, "alpha", "no\n"), VCSCTL_ERROR);
 	assert_output("CANNOT REJOIN after a reboot: module vcs is not installed for kernel 99");
 	assert_output("drain cancelled");
+
+	core_modules_installed = true;
+	assert_int_equal(vcsctl(&cmd_node_drain, "alpha", "no\n"), VCSCTL_ERROR);
+	assert_output("CANNOT MOUNT GFS2 after a reboot: the fixed DLM and GFS2 are not installed");
+	assert_output("drain cancelled");
+}
+
+static void drain_says_which_kernel_grub_boots_instead(void **)
+{
+	core_modules_installed = true;
+	grub_default = "98";
+	world.member[3] = 0x13;
+	assert_int_equal(vcsctl(&cmd_node_drain, "alpha", "no\n"), VCSCTL_TIMEOUT);
+	assert_output("GRUB will boot kernel 98, because the fixed DLM and GFS2 are not installed");
 }
 
 int main(void)
@@ -256,6 +289,7 @@ int main(void)
 		cmocka_unit_test_setup(kernel_errors_name_the_cluster_or_node_argument,
 				       world_setup),
 		cmocka_unit_test_setup(drain_prompts_if_next_kernel_lacks_modules, world_setup),
+		cmocka_unit_test_setup(drain_says_which_kernel_grub_boots_instead, world_setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests that "vcsctl check" tells two builds of the same module version apart. */
+/* Tests what "vcsctl check" reports about the loaded modules and the sysctls. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,7 +7,8 @@
 #include "vcsctl/check/check.h"
 #include "test.h"
 
-static const char *installed_cman;
+static const char *installed_cman = "AAAA", *zero_sysctl = "", *wanted_subject;
+static enum check_status last_status;
 static char findings[2000];
 
 /* Only vcs and vcs_cman are loaded. */
@@ -24,6 +25,8 @@ bool __wrap_file_read_line(char *line, size_t len, const char *fmt, ...)
 		strcpy(line, VCS_VERSION);
 	else if (strstr(path, "/vcs/srcversion") || strstr(path, "/vcs_cman/srcversion"))
 		strcpy(line, "AAAA");
+	else if (strstr(path, "/proc/sys/"))
+		strcpy(line, strcmp(path, zero_sysctl) ? "1" : "0");
 	return *line;
 }
 
@@ -55,8 +58,9 @@ void __wrap_check_report(struct check *check, enum check_status status, const ch
 {
 	va_list args;
 
-	if (strcmp(subject, "module"))
+	if (strcmp(subject, wanted_subject))
 		return;
+	last_status = status;
 	va_start(args, fmt);
 	vsnprintf(findings, sizeof(findings), fmt, args);
 	va_end(args);
@@ -64,7 +68,7 @@ void __wrap_check_report(struct check *check, enum check_status status, const ch
 
 static void rebuilt_module_is_reported(void **state)
 {
-	installed_cman = "AAAA";
+	wanted_subject = "module";
 	check_host(NULL);
 	assert_string_equal(findings, VCS_VERSION);
 	installed_cman = "BBBB";
@@ -72,10 +76,26 @@ static void rebuilt_module_is_reported(void **state)
 	assert_non_null(strstr(findings, "vcs_cman and the installed one are different builds"));
 }
 
+static void sysctls_are_verified(void **)
+{
+	wanted_subject = "sysctl";
+	check_host(NULL);
+	assert_int_equal(last_status, CHECK_OK);
+	zero_sysctl = "/proc/sys/kernel/panic_on_oops";
+	check_host(NULL);
+	assert_int_equal(last_status, CHECK_FAIL);
+	assert_non_null(strstr(findings, "kernel.panic_on_oops is 0"));
+	zero_sysctl = "/proc/sys/kernel/panic";
+	check_host(NULL);
+	assert_int_equal(last_status, CHECK_WARN);
+	assert_non_null(strstr(findings, "kernel.panic is 0"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(rebuilt_module_is_reported),
+		cmocka_unit_test(sysctls_are_verified),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

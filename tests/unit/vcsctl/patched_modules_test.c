@@ -1,69 +1,79 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests what "vcsctl check" reports about the patched DLM and GFS2. */
+/* Tests what "vcsctl check" reports about the fixed DLM and GFS2. */
 #include <glob.h>
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/utsname.h>
-#include <cmocka.h>
 #include "vcsctl/check/check.h"
-#include "vcsctl/module.h"
+#include "test.h"
 
 #define OLDER	"6.1.0-9-amd64"
 #define RUNNING	"6.1.0-10-amd64"
 #define NEWER	"6.12.1+deb13-amd64"
+#define LOADED	"OK DLM fixed module vcs3 is loaded\nOK GFS2 fixed module vcs3 is loaded\n"
+#define MISSING	"the fixed DLM and GFS2 are not installed for kernel "
 
 static const char *const releases[] = { OLDER, RUNNING, NEWER };
 
 #define NR_RELEASES	(sizeof(releases) / sizeof(*releases))
 
-/* The module whose package is installed, and the subject that its findings must have. */
-static const char *packaged_module = "dlm", *expected_subject = "DLM";
-static bool package_installed;
-static const char *loaded_version, *release_without_module, *load_error;
-static uid_t user;
+static struct setup {
+	bool no_package;
+	/* The versions of the loaded modules. */
+	const char *dlm, *gfs2;
+	/* Kernel releases. */
+	const char *without_modules, *build_failed, *grub_default;
+	const char *load_error;
+	uid_t user;
+} host;
 static char findings[2000];
 
-bool patched_package_is_installed(const char *name)
+bool __wrap_patched_package_is_installed(void)
 {
-	return package_installed && !strcmp(name, packaged_module);
+	return !host.no_package;
 }
 
-const char *patched_loaded_version(const char *name)
+bool __wrap_patched_modules_are_installed(const char *release)
 {
-	assert_string_equal(name, packaged_module);
-	return loaded_version;
+	return strcmp(release, host.without_modules ?: "");
 }
 
-const char *patched_installed_version(const char *name, const char *release)
+const char *__wrap_patched_loaded_version(const char *name)
 {
-	assert_string_equal(name, packaged_module);
-	return strcmp(release, release_without_module) ? "vcs2" : "";
+	return strcmp(name, "dlm") ? host.gfs2 : host.dlm;
 }
 
-bool module_differs_from_installed_file(const char *name)
+const char *__wrap_patched_installed_version(const char *, const char *)
+{
+	return "vcs3";
+}
+
+bool __wrap_module_differs_from_installed_file(const char *)
 {
 	return false;
 }
 
-const char *patched_build_error_text(const char *name, const char *release)
+const char *__wrap_patched_build_error(const char *release)
 {
-	assert_string_equal(name, packaged_module);
-	return "REMEDY";
+	return strcmp(release, host.build_failed ?: "") ? "" : "REMEDY";
 }
 
-const char *module_try_load(const char *name)
+const char *__wrap_grub_default_kernel(void)
 {
-	assert_string_equal(name, packaged_module);
-	if (!load_error)
-		loaded_version = "vcs2";
-	return load_error;
+	return host.grub_default ?: "";
+}
+
+const char *__wrap_module_try_load(const char *name)
+{
+	if (!host.load_error)
+		*(strcmp(name, "dlm") ? &host.gfs2 : &host.dlm) = "vcs3";
+	return host.load_error;
 }
 
 uid_t __wrap_geteuid(void)
 {
-	return user;
+	return host.user;
 }
 
 int __wrap_uname(struct utsname *name)
@@ -72,116 +82,91 @@ int __wrap_uname(struct utsname *name)
 	return 0;
 }
 
-int __wrap_glob(const char *pattern, int flags, void *on_error, glob_t *result)
+int __wrap_glob(const char *, int, void *, glob_t *result)
 {
 	*result = (glob_t){ .gl_pathc = NR_RELEASES };
 	result->gl_pathv = calloc(NR_RELEASES + 1, sizeof(char *));
 	for (size_t i = 0; i < NR_RELEASES; i++)
-		assert_true(asprintf(&result->gl_pathv[i], "/lib/modules/%s/kernel/fs/%s",
-				     releases[i], packaged_module) > 0);
+		assert_true(asprintf(&result->gl_pathv[i], "/lib/modules/%s/kernel",
+				     releases[i]) > 0);
 	return 0;
 }
 
-void check_report(struct check *check, enum check_status status, const char *subject,
-		  const char *fmt, ...)
+void __wrap_check_report(struct check *, enum check_status status, const char *subject,
+			 const char *fmt, ...)
 {
-	static const char *const names[] = { "OK ", "WARN ", "FAIL " };
+	static const char *const names[] = { "OK", "WARN", "FAIL" };
 	va_list ap;
 
-	assert_string_equal(subject, expected_subject);
-	strcat(findings, names[status]);
+	sprintf(findings + strlen(findings), "%s %s ", names[status], subject);
 	va_start(ap, fmt);
 	vsprintf(findings + strlen(findings), fmt, ap);
 	va_end(ap);
 	strcat(findings, "\n");
 }
 
-static void run_check(bool package, const char *loaded, const char *without_module)
+static void expect(struct setup state, const char *text)
 {
-	package_installed = package;
-	loaded_version = loaded;
-	release_without_module = without_module;
+	host = state;
 	*findings = '\0';
 	check_patched_modules(NULL);
-}
-
-static void assert_finding(const char *text)
-{
 	if (!strstr(findings, text))
 		fail_msg("\"%s\" is not in:\n%s", text, findings);
 }
 
-static void nothing_is_reported_without_the_package(void **state)
+static void nothing_is_reported_without_the_package(void **)
 {
-	run_check(false, "", RUNNING);
+	expect((struct setup){ .no_package = true, .without_modules = RUNNING }, "");
 	assert_string_equal(findings, "");
 }
 
-static void loaded_module_is_compared_with_the_installed_one(void **state)
+static void loaded_modules_are_compared_with_the_installed_ones(void **)
 {
-	run_check(true, "vcs2", "");
-	assert_string_equal(findings, "OK patched module vcs2 is loaded\n");
-	run_check(true, NULL, "");
-	assert_string_equal(findings, "OK patched module vcs2 is loaded\n");
-	run_check(true, "", "");
-	assert_finding("WARN patched module vcs2 is installed, but the stock module is still");
-	run_check(true, "vcs0", "");
-	assert_finding("WARN patched module vcs2 is installed, but vcs0 is still loaded");
+	expect((struct setup){ .dlm = "vcs3" }, LOADED);
+	assert_string_equal(findings, LOADED);
+	expect((struct setup){ .dlm = "vcs3", .gfs2 = "" },
+	       "FAIL GFS2 fixed module vcs3 is installed, but the stock module is still loaded");
+	expect((struct setup){ .dlm = "vcs2" },
+	       "FAIL DLM fixed module vcs3 is installed, but vcs2 is still loaded");
 }
 
-static void check_fails_if_the_kernel_rejects_the_module(void **state)
+static void check_fails_if_the_kernel_rejects_a_module(void **)
 {
-	load_error = "CAUSE";
-	run_check(true, NULL, "");
-	assert_finding("FAIL patched module vcs2 does not load");
-	assert_finding(": CAUSE\n");
-
-	/* Only root can try to load the module. */
-	user = 1000;
-	run_check(true, NULL, "");
-	assert_string_equal(findings, "OK patched module vcs2 is installed\n");
-	user = 0;
-	load_error = NULL;
+	expect((struct setup){ .load_error = "CAUSE" },
+	       "FAIL DLM fixed module vcs3 does not load, so this node cannot mount GFS2: CAUSE");
+	/* Only root can try to load a module. */
+	expect((struct setup){ .load_error = "CAUSE", .user = 1000 },
+	       "OK DLM fixed module vcs3 is installed");
 }
 
-#define MISSING	" the patched module is not installed for kernel "
-
-static void missing_module_is_reported_with_its_remedy(void **state)
+static void check_fails_if_the_running_or_next_kernel_lacks_the_modules(void **)
 {
-	run_check(true, "", RUNNING);
-	assert_string_equal(findings,
-			    "WARN" MISSING RUNNING ", so the stock module is used: REMEDY\n");
-	run_check(true, "", NEWER);
-	assert_finding("WARN" MISSING NEWER);
+	expect((struct setup){ .without_modules = OLDER }, "WARN DLM " MISSING OLDER);
+	expect((struct setup){ .without_modules = RUNNING }, "FAIL DLM " MISSING RUNNING);
+	expect((struct setup){ .without_modules = NEWER }, "FAIL DLM " MISSING NEWER);
+	expect((struct setup){ .without_modules = NEWER, .grub_default = RUNNING },
+	       "WARN DLM GRUB boots kernel " RUNNING ", because " MISSING NEWER);
+	expect((struct setup){ .without_modules = RUNNING, .grub_default = OLDER },
+	       "FAIL DLM " MISSING RUNNING);
+	expect((struct setup){ .without_modules = OLDER, .grub_default = OLDER },
+	       "FAIL DLM " MISSING OLDER);
 }
 
-static void check_fails_if_next_boot_would_load_the_stock_module(void **state)
+static void failed_rebuild_is_reported(void **)
 {
-	run_check(true, "vcs2", RUNNING);
-	assert_finding("FAIL" MISSING RUNNING);
-	run_check(true, "vcs2", NEWER);
-	assert_finding("FAIL" MISSING NEWER);
-	run_check(true, "vcs2", OLDER);
-	assert_finding("WARN" MISSING OLDER);
-}
-
-static int install_only_the_gfs2_package(void **state)
-{
-	packaged_module = "gfs2";
-	expected_subject = "GFS2";
-	return 0;
+	expect((struct setup){ .build_failed = NEWER },
+	       "WARN DLM kernel " NEWER " has an earlier build of the fixed DLM and GFS2: REMEDY");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(nothing_is_reported_without_the_package),
-		cmocka_unit_test(loaded_module_is_compared_with_the_installed_one),
-		cmocka_unit_test(check_fails_if_the_kernel_rejects_the_module),
-		cmocka_unit_test(missing_module_is_reported_with_its_remedy),
-		cmocka_unit_test(check_fails_if_next_boot_would_load_the_stock_module),
+		cmocka_unit_test(loaded_modules_are_compared_with_the_installed_ones),
+		cmocka_unit_test(check_fails_if_the_kernel_rejects_a_module),
+		cmocka_unit_test(check_fails_if_the_running_or_next_kernel_lacks_the_modules),
+		cmocka_unit_test(failed_rebuild_is_reported),
 	};
 
-	return cmocka_run_group_tests_name("dlm", tests, NULL, NULL) +
-	       cmocka_run_group_tests_name("gfs2", tests, install_only_the_gfs2_package, NULL);
+	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,6 +38,10 @@ const char *node_name_or_id(struct check *check, uint32_t nodeid);
 /* Append a node's label to the comma-separated list @names. */
 void append_node_label(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid);
 
+/* Report FAIL if kernel @release is running or may boot next, and otherwise WARN. */
+void report_kernel_without_modules(struct check *check, const char *subject, const char *release,
+				   const char *running, const char *reason);
+
 /* load_and_check_cluster_state() must run first: it sets @check->cluster and @check->nodes. */
 void load_and_check_cluster_state(struct check *check);
 void check_storage_fencing(struct check *check);

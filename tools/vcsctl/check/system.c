@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl check: the kernel modules, daemons, free disk space and the clock of the local host. */
+/* vcsctl check: the kernel, daemons, free disk space and the clock of the local host. */
 #include <glob.h>
 #include <libgen.h>
 #include <limits.h>
@@ -10,10 +10,13 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 #include "../../../include/vcs_version.h"
+#include "lib/file.h"
 #include "vcsctl/module.h"
 #include "check.h"
 
 #define MIN_FREE_BYTES	(1 << 20)
+#define APPLY_SYSCTLS \
+	"remove whatever overrides 60-vcs.conf in /etc/sysctl.d, and run \"systemctl restart systemd-sysctl\""
 #define RELOAD_MODULES \
 	"leave the cluster, stop vcs-pathd and vcs-watchdogd if they are running, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again"
 
@@ -133,11 +136,20 @@ static void check_running_daemons_are_current(struct check *check)
 	globfree(&links);
 }
 
-/*
- * Report installed kernels that lack the modules, because this node could not rejoin after booting
- * such a kernel. Report WARN for a kernel that is older than the running kernel. Report FAIL for a
- * newer kernel, because the newest kernel boots by default.
- */
+void report_kernel_without_modules(struct check *check, const char *subject, const char *release,
+				   const char *running, const char *reason)
+{
+	const char *boots = grub_default_kernel();
+	int age = strverscmp(running, release);
+
+	if (*boots && strcmp(boots, release) && age < 0)
+		check_report(check, CHECK_WARN, subject, "GRUB boots kernel %s, because %s", boots,
+			     reason);
+	else
+		check_report(check, age <= 0 || !strcmp(boots, release) ? CHECK_FAIL : CHECK_WARN,
+			     subject, "%s", reason);
+}
+
 static void check_other_kernels_have_modules(struct check *check, const char *running)
 {
 	const char *release;
@@ -149,9 +161,8 @@ static void check_other_kernels_have_modules(struct check *check, const char *ru
 	for (i = 0; i < kernels.gl_pathc; i++) {
 		release = basename(dirname(kernels.gl_pathv[i]));
 		if (strcmp(release, running) && !modules_are_installed(release))
-			check_report(check,
-				     strverscmp(release, running) > 0 ? CHECK_FAIL : CHECK_WARN,
-				     "module", "%s", module_not_installed_text(release));
+			report_kernel_without_modules(check, "module", release, running,
+						      module_not_installed_text(release));
 	}
 	globfree(&kernels);
 }
@@ -200,6 +211,28 @@ static void check_clock_sync(struct check *check)
 		check_report(check, CHECK_OK, "clock", "synchronized");
 }
 
+static bool sysctl_is_zero(const char *name)
+{
+	char value[16];
+
+	return file_read_line(value, sizeof(value), "/proc/sys/kernel/%s", name) &&
+	       !strcmp(value, "0");
+}
+
+static void check_sysctls(struct check *check)
+{
+	if (sysctl_is_zero("panic_on_oops"))
+		check_report(check, CHECK_FAIL, "sysctl",
+			     "kernel.panic_on_oops is 0, so an oops on this node can block the cluster; "
+			     APPLY_SYSCTLS);
+	else if (sysctl_is_zero("panic"))
+		check_report(check, CHECK_WARN, "sysctl",
+			     "kernel.panic is 0, so this node does not reboot after a panic; "
+			     APPLY_SYSCTLS);
+	else
+		check_report(check, CHECK_OK, "sysctl", "the node reboots after an oops");
+}
+
 void check_host(struct check *check)
 {
 	struct utsname running;
@@ -207,6 +240,7 @@ void check_host(struct check *check)
 	uname(&running);
 	check_module_version(check, running.release);
 	check_other_kernels_have_modules(check, running.release);
+	check_sysctls(check);
 	check_running_daemons_are_current(check);
 	check_free_space(check);
 	check_clock_sync(check);
