@@ -15,6 +15,7 @@ doc := $(DESTDIR)$(PREFIX)/share/doc/vcs
 share := $(DESTDIR)$(PREFIX)/share/vcs
 units := $(DESTDIR)$(UNITDIR)
 udev := $(DESTDIR)$(UDEVDIR)
+sysctl := $(DESTDIR)$(PREFIX)/lib/sysctl.d
 bash_completion := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 zsh_completion := $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions
 daemons := vcs-fenced vcs-dlmd@ vcs-pathd vcs-watchdogd \
@@ -70,6 +71,7 @@ install: product $(addprefix $(out)/man/,$(pages))
 	sed 's,@sbindir@,$(PREFIX)/sbin,' $(top)/packaging/udev/61-vcs-reserve.rules.in \
 		>$(udev)/61-vcs-reserve.rules
 	chmod 644 $(udev)/61-vcs-reserve.rules
+	install -D -m 644 -t $(sysctl) $(top)/packaging/sysctl/60-vcs.conf
 	install -m 644 $(top)/packaging/nftables/dlm.nft $(share)
 	install -m 644 $(top)/packaging/systemd/*.timer $(units)
 	install -m 644 $(top)/packaging/prometheus/vcs.rules.yml $(doc)
@@ -93,6 +95,7 @@ uninstall:
 		$(units)/vcs-fence-test.timer $(units)/vcs-metrics.timer \
 		$(foreach page,$(pages),$(man)/man$(subst .,,$(suffix $(page)))/$(page))
 	rm -f $(hook) $(udev)/60-vcs-dlmd.rules $(udev)/61-vcs-reserve.rules
+	rm -f $(sysctl)/60-vcs.conf
 	rm -f $(bash_completion)/vcsctl $(zsh_completion)/_vcsctl
 	rm -f $(lib)/$(libvcs_soname) $(lib)/libvcs.so $(lib)/libvcs.a \
 		$(lib)/pkgconfig/libvcs.pc

@@ -17,7 +17,7 @@ def machine(tmp_path):
     with subprocess.Popen(
             ['unshare', '--mount', '--pid', '--fork', '--kill-child', '--propagation=unchanged',
              'sh', '-ec', MOUNT_OVERLAY, 'sh', tmp_path, support.debian_packages(),
-             support.cache_dir() / 'ccache'],
+             support.cache_dir()],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             text=True) as holder:
         if (message := holder.stdout.readline().strip()) != 'ready':

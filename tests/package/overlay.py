@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """A disposable copy of the build machine, in which the tests install packages."""
 
-import os
 import pathlib
 import re
 import shutil
@@ -11,8 +10,9 @@ import support
 
 APT = ('apt-get -qq -y --no-install-recommends '
        '-o APT::Sandbox::User=root -o Dpkg::Use-Pty=0 -o DPkg::Path="$PATH"')
-CCACHE = {'PATH': '/usr/lib/ccache:/usr/sbin:/usr/bin:/sbin:/bin',
-          'CCACHE_DIR': '/run/ccache', 'CCACHE_DEPEND': '1'}
+PATH = '/usr/lib/ccache:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+# Options that make apt see only the packages in /mnt.
+ONLY_VCS = '-o Dir::Etc::sourcelist=sources.list.d/vcs.list -o Dir::Etc::sourceparts=-'
 
 # Files to ignore: the databases of apt, dpkg, systemd and depmod, and the signing key of DKMS.
 BOOKKEEPING = re.compile(
@@ -33,15 +33,15 @@ MOUNT_OVERLAY = '''
     mount --rbind /dev root/dev
     for directory in run tmp mnt; do mount -t tmpfs tmpfs root/$directory; done
     mount --bind "$2" root/mnt
-    mkdir -p root/run/ccache "$3"
-    mount --bind "$3" root/run/ccache
+    mkdir -p "root$3"
+    mount --bind "$3" "root$3"
     echo ready
     exec cat
 '''
 
 
 class Overlay:
-    """A disposable copy of this machine, with the packages in /mnt."""
+    """A disposable copy of this machine, with the packages in /mnt. It shares only the cache."""
 
     def __init__(self, pid, directory):
         self.proc = pathlib.Path(f'/proc/{pid}')
@@ -51,7 +51,8 @@ class Overlay:
         return support.run(
             'nsenter', f'--mount={self.proc}/ns/mnt', f'--pid={self.proc}/ns/pid_for_children',
             f'--root={self.root}', f'--wd={self.root}', 'sh', '-ec', command,
-            env={**os.environ, **CCACHE, 'DEBIAN_FRONTEND': 'noninteractive', 'TMPDIR': '/tmp'},
+            env=support.ccache_env() | {'PATH': PATH, 'DEBIAN_FRONTEND': 'noninteractive',
+                                        'TMPDIR': '/tmp'},
             stderr=subprocess.STDOUT)
 
     def write(self, name, text):
@@ -69,10 +70,9 @@ def stock_kernel_release():
     return pathlib.Path(support.run(support.SCRIPTS / 'kernel-headers', '-d')).parent.name
 
 
-def add_apt_repository(machine):
-    machine.write('etc/apt/sources.list.d/vcs.list', 'deb [trusted=yes] file:/mnt ./\n')
-    machine.run(f'{APT} update -o Dir::Etc::sourcelist=sources.list.d/vcs.list '
-                '-o Dir::Etc::sourceparts=- -o APT::Get::List-Cleanup=0')
+def add_apt_repository(machine, directory='/mnt'):
+    machine.write('etc/apt/sources.list.d/vcs.list', f'deb [trusted=yes] file:{directory} ./\n')
+    machine.run(f'{APT} update {ONLY_VCS} -o APT::Get::List-Cleanup=0')
 
 
 def install_dkms(machine, suite):

@@ -57,7 +57,7 @@ CREATE_BOOT_DISK = '''
     programs="/bin/busybox /sbin/insmod /sbin/modinfo /sbin/modprobe $(which mokutil vcsctl xz)"
     libraries=$(ldd $programs 2>/dev/null | grep -o '[[:space:]]/[^ ]*')
     cp -RL --parents -t . $programs $libraries \\
-        $(modprobe -S {release} --show-depends -a efivarfs gfs2 vcs | sed -n 's/^insmod //p') \\
+        $(modprobe -S {release} --show-depends -a efivarfs gfs2 vcs_dlm | sed -n 's/^insmod //p') \\
         /lib/modules/{release}/modules.*.bin /lib/modules/{release}/modules.softdep \\
         /lib/modules/{release}/kernel/fs/dlm /lib/modules/{release}/kernel/fs/gfs2 \\
         /usr/lib/vcs/*-dkms-build /etc/vcs /var/lib/dkms/mok.pub

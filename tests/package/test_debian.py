@@ -94,6 +94,7 @@ def test_install_upgrade_and_purge(machine):
 
     machine.run(f'{APT} install {packages}')
     machine.run(f'modinfo -k {release} vcs vcs_cman vcs_userbridge vcs_reserve; vcsctl --version')
+    assert 'panic_on_oops = 1' in machine.run('cat /usr/lib/sysctl.d/60-vcs.conf')
     # The manual's scripts and fonts are links to the files of other packages.
     assert not machine.run('cd /usr/share/doc/vcs-doc/html; test -s index.html; find -xtype l')
     if os.uname().release != release:

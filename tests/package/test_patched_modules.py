@@ -1,30 +1,43 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The packages vcs-dlm-dkms and vcs-gfs2-dkms.
-
-Each builds its module from a kernel's exact source, or leaves the stock module in use.
-"""
+"""The package vcs-dlm-dkms, which builds the fixed DLM and GFS2, and vcs_dlm."""
 
 import lzma
+import pathlib
 import re
+import shutil
+import tempfile
 
 import pytest
 
 import support
 from package import secure_boot
-from package.overlay import (APT, add_apt_repository, add_dkms_module, install_dkms,
+from package.overlay import (APT, ONLY_VCS, add_apt_repository, add_dkms_module, install_dkms,
                              stock_kernel_release, vcsctl_check_output)
+from style.test_compilers import run_script_or_skip
 
 pytestmark = pytest.mark.xdist_group('packages')
 
 INSTALL = f'INITRD=No {APT} --allow-downgrades --allow-change-held-packages install'
+BUILD = '/usr/lib/vcs/dlm-dkms-build'
 SIGNATURE_MARK = b'~Module signature appended~\n'
 # The size of struct module_signature, whose last field is the length of the signature.
 SIGNATURE_INFO_BYTES = 12
-MODULE_VERSIONS = {'dlm': 'vcs2', 'gfs2': 'vcs1'}
+PATCH_LEVEL = 'vcs3'
+# The last version that has the package vcs-gfs2-dkms.
+RC1_COMMIT = '7275805d'
+
+# stub-modules VERSION PATH...: create modules without code, which saves their compilation.
+STUB_MODULES = '''version=$1; shift
+for path; do
+    mkdir -p "$(dirname "$path")"
+    echo "__attribute__((section(\\".modinfo\\"))) const char info[] = \\"$version\\";" |
+        gcc -x c -c -o "$path.ko" -
+done
+'''
 
 
 class Kernel:
-    """The kernel whose headers are installed. __init__() purges the kernel's image and source."""
+    """A kernel with headers. __init__() purges the build machine's kernel image and source."""
 
     def __init__(self, machine, dkms_suite=None):
         self.machine = machine
@@ -34,26 +47,31 @@ class Kernel:
         self.version = machine.run(f"dpkg-query -Wf '${{Version}}' linux-headers-{self.release}")
         add_apt_repository(machine)
         install_dkms(machine, dkms_suite)
+        machine.write('tmp/stub-modules', STUB_MODULES)
         machine.run(f'dpkg --purge --force-all linux-source {self.source} linux-image-amd64 '
-                    f'{self.image}; depmod {self.release}')
-        machine.run(f'{APT} install vcs-dkms vcs-tools; vcsctl cluster create alpha 192.0.2.1')
+                    f'{self.image}; depmod {self.release}; {APT} install nftables')
+
+    def install(self, packages):
+        output = self.machine.run(f'{INSTALL} {packages}')
+        self.machine.run('[ -e /etc/vcs/alpha.conf ] || vcsctl cluster create alpha 192.0.2.1')
+        return output
 
     def modinfo(self, field, module):
         return self.machine.run(f'modinfo -k {self.release} -F {field} {module}')
 
-    def vcsctl_check(self, module):
-        return vcsctl_check_output(self.machine, module.upper(), self.release)
+    def vcsctl_check(self):
+        return vcsctl_check_output(self.machine, 'DLM', self.release)
 
-    def assert_patched(self, module):
-        assert '/updates/dkms/' in self.modinfo('filename', module)
-        assert self.modinfo('version', module) == MODULE_VERSIONS[module]
-        assert not self.vcsctl_check(module)
+    def assert_fixed(self, finding=''):
+        for module in 'dlm', 'gfs2':
+            assert self.modinfo('version', module) == PATCH_LEVEL
+        assert set(self.modinfo('depends', 'vcs_dlm').split(',')) >= {'dlm', 'vcs'}
+        assert re.fullmatch(finding, self.vcsctl_check())
 
-    def assert_stock(self, module, cause=None):
-        assert f'/kernel/fs/{module}/' in self.modinfo('filename', module)
-        assert not self.modinfo('version', module)
-        expected = f'WARN .*{re.escape(cause)}.*' if cause else ''
-        assert re.fullmatch(expected, self.vcsctl_check(module))
+    def assert_stock(self):
+        for module in 'dlm', 'gfs2':
+            assert f'/kernel/fs/{module}/' in self.modinfo('filename', module)
+        self.machine.run(f'! modinfo -k {self.release} vcs_dlm')
 
     def build_package(self, name, version, commands):
         """Build a package from the files that the commands create, and return its path."""
@@ -66,26 +84,26 @@ class Kernel:
         return f'/tmp/{name}_{version}.deb'
 
     def build_stub_image(self, version, release=None):
-        """Build a stub kernel image package.
+        """Build a kernel image package that has only an empty vmlinuz, dlm.ko and gfs2.ko.
 
-        The package has only a dlm.ko and a gfs2.ko, whose description is the package version.
+        The description of the modules is the package version.
         """
         release = release or self.release
-        self.machine.write('tmp/stub.c', '__attribute__((section(".modinfo"))) '
-                           f'const char info[] = "description={version}";\n')
+        directory = f'lib/modules/{release}/kernel/fs'
         return self.build_package(
             f'linux-image-{release}', version,
-            f'for module in dlm gfs2; do directory=lib/modules/{release}/kernel/fs/$module; '
-            'mkdir -p $directory; gcc -c -o $directory/$module.ko /tmp/stub.c; done; '
+            f'sh /tmp/stub-modules description={version} {directory}/dlm/dlm {directory}/gfs2/gfs2; '
+            f'mkdir -p boot; : >boot/vmlinuz-{release}; '
             f'printf "#!/bin/sh\\ndepmod {release}\\n" >DEBIAN/postinst; chmod 755 DEBIAN/postinst')
 
-    def build_stub_source(self, version):
-        """Build a stub kernel source package with only the build machine's DLM and GFS2."""
-        tarball = f'tmp/{self.source}.tar.xz'
-        support.run('tar', '-cJf', self.machine.root / tarball, f'--transform=s,^,{self.source}/,',
-                    '-C', support.run(support.SCRIPTS / 'kernel-source'),
-                    'fs/dlm', 'fs/gfs2', 'include/trace/events/dlm.h')
-        return self.build_package(self.source, version, f'mkdir -p usr/src; mv /{tarball} usr/src')
+    def build_stub_source(self, version, change=':'):
+        """Build a kernel source package with only the build machine's DLM and GFS2."""
+        files = ' '.join(support.run(support.SCRIPTS / 'dlm-build', '-f').split())
+        return self.build_package(
+            self.source, version,
+            f'mkdir -p usr/src/{self.source}; (cd usr/src/{self.source}; '
+            f'tar -C {support.run(support.SCRIPTS / "kernel-source")} -c {files} | tar -x; '
+            f'{change}; cd ..; XZ_OPT=-0 tar --remove-files -cJf {self.source}.tar.xz {self.source})')
 
 
 def check_module_signature(kernel, module):
@@ -120,6 +138,171 @@ def check_gfs2_links_to_dlm(kernel):
         f'modprobe -S {kernel.release} --show-depends gfs2')
 
 
+def install_grub(machine):
+    """Install GRUB's configuration generator, with a stand-in for the program that reads disks."""
+    machine.run(f'{APT} install grub2-common; mkdir -p /boot/grub; rm -f /boot/vmlinuz-*; '
+                'find /etc/grub.d -type f ! -name 00_header ! -name 10_linux -delete')
+    machine.write('usr/sbin/grub-probe', '#!/bin/sh\necho stand-in\n')
+    machine.write('etc/default/grub', 'GRUB_DEFAULT=0\nGRUB_TERMINAL=console\n')
+    machine.run('update-grub')
+
+
+def grub_default_release(machine):
+    """Follow the default in grub.cfg to its menu entry, and return the release of that kernel."""
+    menu = machine.run('cat /boot/grub/grub.cfg')
+    default, = re.findall(r'^ *set default="([^$].*?|0)"$', menu, re.M)
+    for entry in default.split('>') if default != '0' else ():
+        menu = menu[menu.index(f"$menuentry_id_option '{entry}' {{"):]
+    return re.search(r'^\s*linux\s+\S*vmlinuz-(\S+)', menu, re.M)[1]
+
+
+def check_kernel_without_a_series(kernel):
+    machine, newer = kernel.machine, '6.99.0-1-amd64'
+    output = kernel.install(kernel.build_stub_image('6.99.1-1', newer))
+    assert f'CANNOT MOUNT GFS2 with kernel {newer}' in output
+    assert grub_default_release(machine) == kernel.release
+    assert re.match(f'WARN .*GRUB boots kernel {re.escape(kernel.release)}, .*no patches for',
+                    vcsctl_check_output(machine, 'DLM', newer))
+
+    # The administrator's choice takes precedence.
+    machine.run('echo GRUB_DEFAULT=1 >/etc/default/grub.d/1.cfg; update-grub')
+    assert re.match('FAIL .*no patches for', vcsctl_check_output(machine, 'DLM', newer))
+    machine.run(f'rm /etc/default/grub.d/1.cfg; update-grub; {APT} purge linux-image-{newer}; '
+                f'rm -rf /lib/modules/{newer}')
+    assert 'set default="0"' in machine.run('cat /boot/grub/grub.cfg')
+
+
+def check_failed_upgrade_keeps_the_modules(kernel):
+    machine = kernel.machine
+    machine.write('etc/dkms/vcs-dlm.conf', 'MAKE[0]=false\n')
+    assert 'vcs-dlm-dkms: keeping the previous' in kernel.install('--reinstall vcs-dlm-dkms')
+    kernel.assert_fixed('WARN .* an earlier build .*the build failed.*')
+    machine.write('etc/dkms/vcs.conf', 'MAKE[0]=false\n')
+    assert 'vcs-dkms: keeping the previous' in kernel.install('--reinstall vcs-dkms')
+    assert kernel.modinfo('version', 'vcs')
+    machine.run('rm /etc/dkms/vcs.conf /etc/dkms/vcs-dlm.conf')
+
+
+@pytest.mark.parametrize('dkms_suite', [pytest.param(None, id='own', marks=pytest.mark.slow),
+                                        pytest.param('trixie', marks=pytest.mark.release)])
+def test_every_kernel_that_boots_by_default_has_the_fixed_modules(machine, dkms_suite):
+    kernel = Kernel(machine, dkms_suite)
+    install_grub(machine)
+    machine.run(f'{INSTALL} {kernel.build_stub_image(kernel.version)}')
+    before = machine.list_new_files()
+
+    source = kernel.build_stub_source(kernel.version, ': >fs/gfs2/lock_dlm.c')
+    output = kernel.install(f'vcs-dlmd {source}')
+    assert re.findall(r'from the (\w+) source', output) == ['exact', 'bundled']
+    kernel.assert_fixed()
+    check_module_signature(kernel, 'gfs2')
+    check_gfs2_links_to_dlm(kernel)
+    assert not machine.run(BUILD)
+
+    check_kernel_without_a_series(kernel)
+    check_failed_upgrade_keeps_the_modules(kernel)
+
+    machine.run(f'{APT} purge vcs-dlmd vcs-tools vcs-dlm-dkms vcs-dkms {kernel.source}')
+    kernel.assert_stock()
+    assert machine.list_new_files() == before
+    assert not machine.run('find /var/lib/dkms /var/lib -maxdepth 1 -name "vcs*"')
+
+
+def rc1_packages():
+    """Return a directory with the packages of RC1_COMMIT, except the manual."""
+    directory = support.cache_dir() / f'deb-{RC1_COMMIT}'
+    with support.locked(directory.with_suffix('.lock')):
+        if not directory.exists():
+            with tempfile.TemporaryDirectory() as temp:
+                support.run('git', 'archive', '-o', f'{temp}/rc1.tar', RC1_COMMIT)
+                support.run('sh', '-ec', 'tar -xf rc1.tar; rm rc1.tar; '
+                            'ln -sf /bin/true scripts/htmldocs; DH_OPTIONS=-Nvcs-doc '
+                            'DEB_CFLAGS_SET="-O0 -w" scripts/deb', cwd=temp)
+                shutil.move(f'{temp}/build/deb', directory.with_suffix('.part'))
+            directory.with_suffix('.part').rename(directory)
+    return directory
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize('optional', ['', 'vcs-dlm-dkms vcs-gfs2-dkms'], ids=['stock', 'patched'])
+def test_upgrade_from_rc1_installs_the_fixed_modules(machine, optional):
+    kernel = Kernel(machine)
+    for name, arguments in (('vcs', 'version=rc1 vcs/vcs cman_plugin/vcs_cman '
+                             'userbridge_plugin/vcs_userbridge reserve_plugin/vcs_reserve'),
+                            ('vcs-dlm', 'version=rc1 out/dlm'),
+                            ('vcs-gfs2', 'version=rc1 out/gfs2')):
+        machine.write(f'etc/dkms/{name}-1.0.0~rc1.conf',
+                      f'MAKE[0]="touch Module.symvers; sh /tmp/stub-modules {arguments}"\n')
+    add_apt_repository(machine, rc1_packages())
+    kernel.install(f'vcs-dlmd vcs-dkms {kernel.build_stub_image(kernel.version)} ' +
+                   (optional and f'{optional} {kernel.build_stub_source(kernel.version)}'))
+    assert kernel.modinfo('version', 'vcs') == 'rc1'
+    assert kernel.modinfo('version', 'gfs2') == ('rc1' if optional else '')
+
+    add_apt_repository(machine)
+    output = machine.run(f'{APT} {ONLY_VCS} dist-upgrade')
+    assert re.findall(r'from the (\w+) source', output) == ['exact' if optional else 'bundled']
+    assert machine.run('vcsctl --version').split()[1] == kernel.modinfo('version', 'vcs')
+    machine.run('test -x /usr/sbin/vcs-dlmd -a ! -e /usr/lib/vcs/gfs2-dkms-build; '
+                'dpkg --purge vcs-gfs2-dkms')
+    kernel.assert_fixed()
+    assert not machine.run('dpkg --audit; find /var/lib/dkms -name "*rc1" -o -name vcs-gfs2')
+
+
+@pytest.mark.release
+@pytest.mark.parametrize('suite', ['trixie', 'newest', 'bookworm-backports'])
+def test_bundled_source_gives_modules_for_a_newer_kernel(machine, suite):
+    """The backports have an older Linux 6.12 than the bundled source, which is from trixie."""
+    headers = pathlib.Path(run_script_or_skip(
+        'newer-headers', run_script_or_skip('newest-suite') if suite == 'newest' else suite))
+    kernel = Kernel(machine, None if suite.startswith('bookworm') else 'trixie')
+    machine.run(f'rm -r /lib/modules/{kernel.release}')
+    kernel.release = headers.name.removeprefix('linux-headers-')
+    machine.run(f'{INSTALL} {kernel.build_stub_image("1")}; '
+                f'ln -s {headers} /lib/modules/{kernel.release}/build')
+    assert 'from the bundled source' in kernel.install('vcs-dlmd')
+    kernel.assert_fixed()
+    assert kernel.modinfo('vermagic', 'gfs2').split()[0] == kernel.release
+    check_gfs2_links_to_dlm(kernel)
+
+
+@pytest.mark.release
+def test_modules_follow_the_kernel_packages_and_are_repaired(machine):
+    kernel = Kernel(machine)
+    version, newer = kernel.version, f'{kernel.version}+1'
+    source = kernel.build_stub_source(version)
+    machine.run(f'{INSTALL} {source}; echo >>/usr/src/{kernel.source}.tar.xz')
+    output = kernel.install(f'vcs-dlmd {kernel.build_stub_image(version)}')
+    assert 'cannot unpack' in output and 'from the bundled source' in output
+    assert 'from the exact source' in kernel.install(f'--reinstall {source}')
+    assert 'building' not in kernel.install(kernel.build_stub_source(newer))
+
+    # Upgrade the image without changing the kernel release, while another DKMS module fails and
+    # thereby aborts the installation of the headers.
+    add_dkms_module(machine, 'broken', {
+        'Kbuild': '$(error broken)\n',
+        'dkms.conf': 'PACKAGE_NAME=broken\nPACKAGE_VERSION=1.0\nAUTOINSTALL=yes\n'
+                     'BUILT_MODULE_NAME[0]=broken\nDEST_MODULE_LOCATION[0]=/updates/dkms\n'})
+    assert 'from the exact source' in machine.run(
+        f'! {INSTALL} --reinstall linux-headers-{kernel.release} {kernel.build_stub_image(newer)}')
+    kernel.assert_fixed()
+    machine.run('dkms remove broken/1.0 --all; dpkg --configure --pending')
+
+    # A power failure has left one module empty. If the rebuild fails, the others are removed.
+    machine.run(f': >{kernel.modinfo("filename", "dlm")}')
+    assert BUILD in kernel.vcsctl_check()
+    machine.write('etc/dkms/vcs-dlm.conf', 'MAKE[0]=false\n')
+    assert 'CANNOT MOUNT' in machine.run(BUILD)
+    kernel.assert_stock()
+    assert kernel.modinfo('description', 'dlm') == newer
+    assert re.match('FAIL .*the build failed', kernel.vcsctl_check())
+    machine.run(f'rm /etc/dkms/vcs-dlm.conf; {BUILD}')
+    kernel.assert_fixed()
+
+    machine.run(f'{APT} purge {kernel.image}')
+    assert not machine.run('find /var/lib/vcs/dlm ! -type d')
+
+
 def check_secure_boot(machine, release, directory):
     with secure_boot.boot(machine, release, directory) as node:
         def assert_locked_down():
@@ -139,129 +322,29 @@ def check_secure_boot(machine, release, directory):
 
         node.enroll_key()
         assert_locked_down()
-        node.run('/sbin/modprobe -a vcs gfs2; rmmod gfs2; '
-                 f'/sbin/insmod /lib/modules/{release}/kernel/fs/gfs2/gfs2.ko*; '
-                 'grep -w gfs2 /proc/filesystems')
-        assert node.run('cat /sys/module/dlm/version; ls /sys/module/dlm/holders') == 'vcs2\ngfs2'
-        # The taint flag "O" marks an out-of-tree module. An unsigned module would also have "E".
-        assert node.run('cat /sys/module/dlm/taint /sys/module/gfs2/taint') == 'O'
         report = node.run('vcsctl check || true')
-        assert re.search('^OK +DLM +patched module vcs2 is loaded', report, re.M)
-        assert re.search('^WARN +GFS2 .* the stock module is still loaded', report, re.M)
-
-        report = node.run('rmmod gfs2; vcsctl check || true')
-        assert re.search('^OK +GFS2 +patched module vcs1 is loaded', report, re.M)
-        assert node.run('cat /sys/module/gfs2/taint') == 'O'
+        for subject in 'DLM', 'GFS2':
+            assert re.search(f'^OK +{subject} +fixed module {PATCH_LEVEL} is loaded', report, re.M)
+        # The taint flag "O" marks an out-of-tree module. An unsigned module would also have "E".
+        assert node.run('cat /sys/module/dlm/taint /sys/module/gfs2/taint') == 'O\nO'
 
 
 @pytest.mark.release
-def test_patched_modules_load_with_secure_boot(machine, tmp_path):
+def test_fixed_modules_load_with_secure_boot(machine, tmp_path):
     """Use Debian's real kernel image and source, and an initramfs that loads the DLM."""
     kernel = Kernel(machine)
-    machine.run(f'{INSTALL} {kernel.image} vcs-dlm-dkms')
-    kernel.assert_stock('dlm', f'apt-get install {kernel.source}={kernel.version}')
+    machine.run(f'{INSTALL} {kernel.image} {kernel.source}={kernel.version}')
     machine.write('etc/initramfs-tools/conf.d/small', 'MODULES=list\nCOMPRESS=gzip\n')
     machine.write('etc/initramfs-tools/modules', 'dlm\n')
     machine.run(f'update-initramfs -c -k {kernel.release}')
     in_initramfs = f'lsinitramfs /boot/initrd.img-{kernel.release} | grep /dlm.ko'
 
-    machine.run(f'{INSTALL} {kernel.source}={kernel.version}')
-    kernel.assert_patched('dlm')
-    kernel.assert_stock('gfs2')
-    check_module_signature(kernel, 'dlm')
-    check_gfs2_links_to_dlm(kernel)
+    assert 'from the exact source' in kernel.install('vcs-dlm-dkms vcs-tools')
+    kernel.assert_fixed()
     assert '/updates/dkms/' in machine.run(in_initramfs)
-
-    machine.run(f'{INSTALL} vcs-gfs2-dkms')
-    kernel.assert_patched('gfs2')
-    check_module_signature(kernel, 'gfs2')
-    check_gfs2_links_to_dlm(kernel)
     check_secure_boot(machine, kernel.release, tmp_path)
 
     machine.run(f'{APT} remove vcs-dlm-dkms')
-    kernel.assert_stock('dlm')
-    kernel.assert_patched('gfs2')
-    check_gfs2_links_to_dlm(kernel)
-    machine.run(f'{APT} remove vcs-gfs2-dkms')
-    kernel.assert_stock('gfs2')
+    kernel.assert_stock()
     assert '/updates/dkms/' not in machine.run(in_initramfs)
     assert not machine.run(f'dpkg --verify {kernel.image}')
-
-
-@pytest.mark.parametrize('module, dkms_suite', [
-    pytest.param('dlm', None, id='dlm-own', marks=pytest.mark.slow),
-    pytest.param('dlm', 'trixie', marks=pytest.mark.release),
-    pytest.param('gfs2', 'trixie', marks=pytest.mark.release)])
-def test_module_is_patched_only_if_kernel_package_versions_match(machine, module, dkms_suite):
-    package = f'vcs-{module}-dkms'
-    building = f'{package}: building'
-    kernel = Kernel(machine, dkms_suite)
-    version, newer = kernel.version, f'{kernel.version}+1'
-    image, source = kernel.build_stub_image(version), kernel.build_stub_source(version)
-    newer_image, newer_source = kernel.build_stub_image(newer), kernel.build_stub_source(newer)
-    machine.run(f'{INSTALL} {newer_image} {newer_source}')
-    before = machine.list_new_files()
-
-    machine.run(f'{INSTALL} {image} {package}')
-    kernel.assert_stock(module, f'apt-get install {kernel.source}={version}')
-
-    assert building in machine.run(f'{INSTALL} {source}')
-    kernel.assert_patched(module)
-    check_module_signature(kernel, module)
-
-    assert building not in machine.run(f'{INSTALL} {newer_source}')
-    kernel.assert_patched(module)
-
-    # Upgrade the image without changing the kernel release. The stock module must then be that
-    # of the new image, not the copy that DKMS saved from the old image.
-    machine.run(f'{INSTALL} {newer_image}')
-    kernel.assert_stock(module, 'the kernel headers do not have')
-    assert kernel.modinfo('description', module) == newer
-
-    machine.run(f'{APT} purge {package}')
-    assert machine.list_new_files() == before
-    machine.run(f'! ls -d /var/lib/vcs/{module} && ! ls -d /var/lib/dkms/vcs-{module}')
-
-
-@pytest.mark.release
-def test_build_failure_keeps_stock_dlm(machine):
-    kernel = Kernel(machine)
-    build = '/usr/lib/vcs/dlm-dkms-build'
-    source = kernel.build_stub_source(kernel.version)
-    machine.run(f'{INSTALL} {source} vcs-dlm-dkms '
-                f'{kernel.build_stub_image("6.5.1-1", "6.5.0-1-amd64")}')
-    assert 'no patches for Linux 6.5' in vcsctl_check_output(machine, 'DLM', '6.5.0-1-amd64')
-    machine.run(f'{APT} purge linux-image-6.5.0-1-amd64; rm -rf /lib/modules/6.5.0-1-amd64')
-
-    machine.run(f'echo >>/usr/src/{kernel.source}.tar.xz')
-    machine.run(f'{INSTALL} {kernel.build_stub_image(kernel.version)}')
-    kernel.assert_stock('dlm', 'cannot unpack')
-
-    machine.run('for series in /usr/src/vcs-dlm-*/patches/linux/*; do '
-                'echo broken >$series/9999-dlm-broken.patch; done')
-    machine.run(f'{INSTALL} --reinstall {source}')
-    kernel.assert_stock('dlm', 'the build failed')
-    assert 'does not apply' in machine.run(f'cat /var/lib/vcs/dlm/log/{kernel.release}')
-    assert not machine.run('dpkg --audit')
-    assert vcsctl_check_output(machine, 'module', kernel.release) == ''
-
-    # The build works even after the source package of an installed kernel has been purged. The
-    # build also works if another DKMS module fails and thereby aborts the installation of the
-    # headers.
-    machine.run(f'{APT} purge {kernel.source}; rm /usr/src/vcs-dlm-*/patches/linux/*/9999-*')
-    add_dkms_module(machine, 'broken', {
-        'Kbuild': '$(error broken)\n',
-        'dkms.conf': 'PACKAGE_NAME=broken\nPACKAGE_VERSION=1.0\nAUTOINSTALL=yes\n'
-                     'BUILT_MODULE_NAME[0]=broken\nDEST_MODULE_LOCATION[0]=/updates/dkms\n'})
-    machine.run(f'! {INSTALL} --reinstall linux-headers-{kernel.release}')
-    kernel.assert_patched('dlm')
-    machine.run('dkms remove broken/1.0 --all; dpkg --configure --pending')
-
-    # Simulate a power failure that has left the module file empty.
-    machine.run(f': >{kernel.modinfo("filename", "dlm")}')
-    assert build in kernel.vcsctl_check('dlm')
-    machine.run(build)
-    kernel.assert_patched('dlm')
-
-    machine.run(f'{APT} purge {kernel.image}')
-    assert not machine.run('find /var/lib/vcs/dlm ! -type d')

@@ -35,10 +35,10 @@ def test_every_path_of_the_debian_packages_is_installed(shell, tmp_path):
     patterns = {re.sub(r'\$\{env:(\w+)\}', r'\1', line.split()[0])
                 for file in support.TOP.glob('debian/*.install')
                 for line in file.read_text().splitlines() if line and not line.startswith('#')}
-    # Like dh_install, search the source tree too. debian/rules generates dkms.conf.
+    # Like dh_install, search the source tree too. The package build adds the last two.
     missing = {pattern for pattern in patterns
                if not any([*(tmp_path / 'root').glob(pattern), *support.TOP.glob(pattern)])}
-    assert patterns and missing <= {'packaging/dkms/dkms.conf'}
+    assert patterns and missing <= {'packaging/dkms/dkms.conf', 'linux'}
 
 
 @pytest.mark.usefixtures('root')
@@ -79,7 +79,7 @@ def test_build_without_corosync_headers_prints_a_notice(shell, write):
 @pytest.mark.parametrize('release', ['', '.', '..', '../x'])
 def test_dkms_build_rejects_an_invalid_kernel_release(shell, write, release):
     # With these stubs, a broken script cannot remove anything.
-    for command in 'rm', 'mkdir', 'dkms', 'dpkg-query':
+    for command in 'rm', 'rmdir', 'mkdir', 'dkms', 'dpkg-query', 'update-grub':
         write(command, f'#!/bin/sh\necho "{command} $*"\n')
     assert f'{release}" is not a kernel release' in shell(
         f'{support.TOP}/packaging/dkms/dkms-build "{release}"')
