@@ -199,16 +199,23 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
 
 def test_readme_quick_start_mounts_gfs2_on_all_nodes(lab):
     first = lab.hosts[1]
-    (*install, install_agents), configure, start = debian.readme('Quick start')
+    (*install, install_agents), configure, start, mkfs, mount = debian.readme('Quick start')
     debian.prepare(lab)
     # Skip the installation of fence-agents, because the lab has its own fence agent.
     assert 'fence-agents' in install_agents
     enter_on_all(lab, install)
     enter(first, *configure)
-    enter_on_all(lab, [*start, 'findmnt -t gfs2 /srv'])
+    enter_on_all(lab, start)
+    enter(first, *mkfs)
+    enter_on_all(lab, [*mount, 'findmnt -t gfs2 /srv'])
     append_node_ids_to_file(lab, lab.nodeids)
     assert enter(first, 'cat /srv/written').split() == ['1', '2', '3']
     assert '3 of 3 votes present' in enter(first, 'vcsctl status')
+
+    assert set(lab.run_on_all('sysctl -n kernel.panic_on_oops kernel.panic').values()) == {'1\n10'}
+    report = run_vcsctl_check(first)
+    for line in 'DLM +fixed module .* is loaded', 'GFS2 +fixed module .* is loaded', 'sysctl':
+        assert re.search(f'^OK +{line}', report, re.M), report
 
 
 def check_guest_network(host):
@@ -454,9 +461,9 @@ def test_package_and_kernel_upgrade_on_one_node_does_not_interrupt_the_others(la
     install_headers = f'apt-get install linux-headers-{release}'
     assert install_headers in enter(host, f'apt-get install linux-image-{release}', timeout=1200)
     assert 'the build failed' in enter(host, install_headers, timeout=1200)
-    assert re.search(f'^FAIL .* not installed for kernel {re.escape(release)}: the build failed',
+    assert re.search(f'^FAIL +module .* not installed for kernel {re.escape(release)}: the build failed',
                      run_vcsctl_check(host), re.M)
-    rebuild, _ = guide('admin/maintenance.rst', 'Rebuilding the modules manually')
+    rebuild, rebuild_dlm = guide('admin/maintenance.rst', 'Rebuilding the modules manually')
     assert f'vcs-dkms: no modules for {release}' in enter(host, *rebuild, timeout=1200)
     wait_writes(1, 2, 3)
 
@@ -470,7 +477,7 @@ def test_package_and_kernel_upgrade_on_one_node_does_not_interrupt_the_others(la
     enter(host, *commands, timeout=1200)
     wait_filesystem_active(host)
     assert re.search(r'^OK +module ', run_vcsctl_check(host), re.M)
-    assert not enter(host, *rebuild, timeout=1200)
+    assert not enter(host, *rebuild, *rebuild_dlm, timeout=1200)
     assert enter(host, 'uname -r') == release
     start_writer(3)
     wait_writes(1, 2, 3)

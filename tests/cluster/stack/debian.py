@@ -115,7 +115,6 @@ def tutorial(page):
     Omits what the lab's hosts already have: host names, SSH keys, kernel headers, the built
     packages and a fence agent.
     """
-    _, sysctl = guide(page, 'Preparing the kernel')
     install, load = guide(page, 'Installing the packages')
     create, = guide(page, 'Creating the cluster')
     _, edit, copy, query_devices = guide(page, 'Configuring fencing')
@@ -123,7 +122,7 @@ def tutorial(page):
     (mkfs,), (add_to_fstab, mount) = guide(page, 'Creating the filesystem')
     write, (read,), (status,), _ = guide(page, 'Verifying the cluster')
     return types.SimpleNamespace(
-        install=sysctl + install + load, configure=create + edit + copy,
+        install=install + load, configure=create + edit + copy,
         start=query_devices + enable + list_nodes, mkfs=mkfs, mount=[add_to_fstab, mount],
         write=write, read=read, status=status)
 
