@@ -164,7 +164,7 @@ def pytest_generate_tests(metafunc):
             marks.append(getattr(pytest.mark, configuration.tier))
         if configuration.needs.reverted:
             marks.append(pytest.mark.xfail(reason='the fix is reverted', strict=True,
-                                           raises=AssertionError))
+                                           raises=(AssertionError, LabError)))
         if configuration.needs.mode != 'virtual':
             marks.append(pytest.mark.xdist_group(next(realtime_groups)))
         parameters.append(pytest.param(configuration, id=name, marks=marks))

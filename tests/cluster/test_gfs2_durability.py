@@ -82,10 +82,23 @@ def test_synced_data_survives_its_move_out_of_the_inode(lab):
 
 
 @pytest.mark.lab(fix='fsync-even-if-the-inode-is-clean')
-def test_fdatasync_commits_the_blocks_that_fill_a_hole(lab):
+def test_fsync_commits_a_write_that_background_writeback_has_started(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
-    lab.hosts[VICTIM].run(f'truncate -s 1M {FILE} && sync && echo synced | '
-                          f'dd of={FILE} bs={BLOCK} seek=9 conv=notrunc && sync -d {FILE}')
+    lab.hosts[VICTIM].run('echo 10 | tee /proc/sys/vm/dirty_expire_centisecs '
+                          '/proc/sys/vm/dirty_writeback_centisecs && '
+                          f'touch {FILE} && sync && echo synced >>{FILE} && sleep 1 && sync {FILE}')
+    cut_power(filesystem)
+    assert lab.hosts[1].run(f'cat {FILE}') == 'synced'
+
+
+@pytest.mark.slow
+@pytest.mark.lab(fix='fsync-even-if-the-inode-is-clean')
+def test_fdatasync_commits_the_blocks_that_fill_a_hole(lab):
+    """The other file puts the bitmap into the log first."""
+    filesystem = gfs2.Gfs2(Cluster(lab)).start()
+    lab.hosts[VICTIM].run(f'truncate -s 1M {FILE} {FILE}.other && sync && '
+                          f'for file in {FILE}.other {FILE}; do echo synced | '
+                          f'dd of=$file bs={BLOCK} seek=9 conv=notrunc; done && sync -d {FILE}')
     cut_power(filesystem)
     assert lab.hosts[1].run(f'dd if={FILE} bs={BLOCK} skip=9 status=none | head -c 6') == 'synced'
 
@@ -104,9 +117,7 @@ def test_fdatasync_of_an_overwrite_flushes_the_disk(lab):
     assert any(record.type == nbdlog.FLUSH and record.seq > write.seq for record in records)
 
 
-@pytest.mark.lab(fix='O_APPEND', portable=True)
-@pytest.mark.parametrize('flags', ['append', pytest.param('append,direct', marks=pytest.mark.slow)])
-def test_concurrent_appends_overwrite_nothing(lab, flags):
+def check_concurrent_appends(lab, flags):
     filesystem, count = gfs2.Gfs2(Cluster(lab)).start(), 100
     lab.hosts[1].run(f'touch {FILE}')
     lab.run_on_all(f'for i in $(seq {count}); do printf "%511s\\n" $NODEID.$i; done >/tmp/lines')
@@ -114,6 +125,17 @@ def test_concurrent_appends_overwrite_nothing(lab, flags):
     assert sorted(lab.hosts[1].run(f'tr -d " " <{FILE}').split()) == sorted(
         f'{nodeid}.{i + 1}' for nodeid in lab.nodeids for i in range(count))
     filesystem.finish(fsck=True)
+
+
+@pytest.mark.lab(fix='O_APPEND', portable=True)
+def test_concurrent_appends_overwrite_nothing(lab):
+    check_concurrent_appends(lab, 'append')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(portable=True)
+def test_concurrent_direct_appends_overwrite_nothing(lab):
+    check_concurrent_appends(lab, 'append,direct')
 
 
 @pytest.mark.slow
