@@ -22,7 +22,7 @@ static const char make_sysfs[] =
 	"dm dm-3 vg-lv LVM-abc dm-0 dm-2; "
 	"dm dm-4 vg-plain LVM-def sda/sda1";
 
-static char directory[] = "/tmp/vcs-multipath-XXXXXX";
+static char directory[32] = "/tmp/vcs-multipath-XXXXXX";
 static char report[1024];
 static struct conf conf;
 static int open_error;
