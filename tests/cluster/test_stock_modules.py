@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The kernel's own dlm.ko and gfs2.ko lose data, so they cannot mount (safety.rst, D5)."""
 
+import re
+
 import pytest
 
 from stack import gfs2
@@ -18,6 +20,10 @@ def assert_refused_and_reported(filesystem, node, *modules):
                      node.nodeid, 'kernel', since)
         assert not lab.events.find('dlm: gfs: dlm_recover', source='kernel', since=since)
     assert f'UNSAFE: the loaded {" and ".join(modules)} can' in node.vcsctl('status')[1]
+    node.host.put('/tmp/lab.conf',
+                  f'[cluster]\n[node {node.nodeid}]\naddress = {node.host.address}\n')
+    report = node.vcsctl('check /tmp/lab.conf')[1]
+    assert re.search(f'^FAIL +{module.upper()} +the loaded module', report, re.M), report
     assert node.query('status')['unfixed_modules'] == list(modules)
     assert 'vcs_direct_io_safe{cluster="lab"} 0\n' in node.vcsctl('metrics')[1]
 

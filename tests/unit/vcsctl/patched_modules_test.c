@@ -114,10 +114,13 @@ static void expect(struct setup state, const char *text)
 		fail_msg("\"%s\" is not in:\n%s", text, findings);
 }
 
-static void nothing_is_reported_without_the_package(void **)
+static void without_the_package_only_a_loaded_stock_module_is_reported(void **)
 {
 	expect((struct setup){ .no_package = true, .without_modules = RUNNING }, "");
 	assert_string_equal(findings, "");
+	expect((struct setup){ .no_package = true, .dlm = "vcs3", .gfs2 = "vcs3" }, "");
+	assert_string_equal(findings, "");
+	expect((struct setup){ .no_package = true, .dlm = "" }, "FAIL DLM the loaded module can");
 }
 
 static void loaded_modules_are_compared_with_the_installed_ones(void **)
@@ -161,7 +164,7 @@ static void failed_rebuild_is_reported(void **)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(nothing_is_reported_without_the_package),
+		cmocka_unit_test(without_the_package_only_a_loaded_stock_module_is_reported),
 		cmocka_unit_test(loaded_modules_are_compared_with_the_installed_ones),
 		cmocka_unit_test(check_fails_if_the_kernel_rejects_a_module),
 		cmocka_unit_test(check_fails_if_the_running_or_next_kernel_lacks_the_modules),

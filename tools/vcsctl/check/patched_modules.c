@@ -41,12 +41,28 @@ static void check_loaded_module(struct check *check, const char *name, const cha
 			     loaded ? "loaded" : "installed");
 }
 
+/* A node that only votes needs no package, but then it does not load these modules either. */
+static void check_module_without_package(struct check *check, const char *name, const char *subject)
+{
+	const char *loaded = patched_loaded_version(name);
+
+	if (loaded && !module_version_has_fixes(loaded))
+		check_report(check, CHECK_FAIL, subject,
+			     "the loaded module can lose data, so new mounts are refused; %s",
+			     FIXED_MODULES_REMEDY);
+}
+
 void check_patched_modules(struct check *check)
 {
 	struct utsname running;
 	glob_t kernels;
 
-	if (!patched_package_is_installed() || glob(MODULES_DIR "*/kernel", 0, NULL, &kernels))
+	if (!patched_package_is_installed()) {
+		check_module_without_package(check, "dlm", "DLM");
+		check_module_without_package(check, "gfs2", "GFS2");
+		return;
+	}
+	if (glob(MODULES_DIR "*/kernel", 0, NULL, &kernels))
 		return;
 	uname(&running);
 	for (size_t i = 0; i < kernels.gl_pathc; i++) {
