@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 static const char *cidr, *device;
 static char address[64];
