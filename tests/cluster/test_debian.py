@@ -477,7 +477,7 @@ def test_package_and_kernel_upgrade_on_one_node_does_not_interrupt_the_others(la
     enter(host, *commands, timeout=1200)
     wait_filesystem_active(host)
     assert re.search(r'^OK +module ', run_vcsctl_check(host), re.M)
-    assert not enter(host, *rebuild, *rebuild_dlm, timeout=1200)
+    assert not any(enter(host, command, timeout=1200) for command in rebuild + rebuild_dlm)
     assert enter(host, 'uname -r') == release
     start_writer(3)
     wait_writes(1, 2, 3)
