@@ -93,7 +93,13 @@ static bool gfs2_may_have_written(const char *cluster, const char *ls_name)
 
 enum gfs2_withdrawal gfs2_get_withdrawal(const char *cluster, const char *ls_name)
 {
+	char proto[16];
+
 	if (gfs2_read_flag(cluster, ls_name, "withdraw") != '1')
+		return GFS2_NOT_WITHDRAWN;
+	/* A mount without a lockspace has no locks to give away, so its node need not be fenced. */
+	gfs2_read_attr(proto, sizeof(proto), cluster, ls_name, "lock_module/proto_name");
+	if (!strncmp(proto, "lock_nolock", strlen("lock_nolock")))
 		return GFS2_NOT_WITHDRAWN;
 	return gfs2_may_have_written(cluster, ls_name) ? GFS2_WITHDRAWN_IN_USE :
 							 GFS2_WITHDRAWN_IN_MOUNT;

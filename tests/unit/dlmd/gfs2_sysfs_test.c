@@ -22,6 +22,7 @@ static struct gfs2 {
 	bool spectator, live, read_only, unmounting;
 	int journal;
 	bool remote_withdraw;
+	bool nolock;
 	bool unreadable;	/* cleared by the next log message */
 } fs;
 
@@ -53,6 +54,8 @@ void __wrap_sysfs_read(char *text, size_t size, const char *dir, const char *fil
 			 "Journal Checked: %d\nNo Journal ID: %d\nSpectator: %d\nRemote Withdraw: %d\nsd_log_blks_free: %d\nJournal Live: %d\nMounted RO: %d\nNo recovery: %d\n",
 			 fs.checked, fs.no_journal, fs.spectator, fs.remote_withdraw,
 			 fs.free_log_blocks, fs.live, fs.read_only, fs.unmounting);
+	else if (!strcmp(file, "lock_module/proto_name"))
+		snprintf(text, size, fs.nolock ? "lock_nolock\n" : "lock_dlm\n");
 	else if (!strcmp(file, "lock_module/jid"))
 		snprintf(text, size, "%d\n", fs.journal);
 	else
@@ -159,6 +162,12 @@ static void test_local_and_remote_withdrawals_are_recognized(void **state)
 	assert_true(gfs2_in_remote_withdraw("alpha", "data"));
 }
 
+static void test_withdrawal_of_a_nolock_mount_is_ignored(void **state)
+{
+	fs = (struct gfs2){ .checked = true, .withdrawn = true, .nolock = true };
+	assert_int_equal(gfs2_get_withdrawal("alpha", "data"), GFS2_NOT_WITHDRAWN);
+}
+
 static void test_withdrawal_during_the_replay_of_a_mount_needs_a_fence(void **state)
 {
 	const struct gfs2 replaying = { .free_log_blocks = 1, .blocked = true, .withdrawn = true };
@@ -258,6 +267,7 @@ int main(void)
 		cmocka_unit_test(test_only_an_incomplete_mount_counts_as_blocked),
 		cmocka_unit_test(test_spectator_and_nolock_mounts_wait_for_no_journal_id),
 		cmocka_unit_test(test_local_and_remote_withdrawals_are_recognized),
+		cmocka_unit_test(test_withdrawal_of_a_nolock_mount_is_ignored),
 		cmocka_unit_test(test_withdrawal_during_the_replay_of_a_mount_needs_a_fence),
 		cmocka_unit_test(test_unreadable_sysfs_file_is_logged_with_its_path),
 		cmocka_unit_test(test_get_jid_returns_journal_id_or_none_or_unknown),
