@@ -39,6 +39,7 @@ $(unit)/vcs-corosyncd.a: $(cman_objects)
 $(call tests_of,corosyncd): $(unit)/vcs-corosyncd.a
 $(call tests_of,dlmd): $(unit)/vcs-dlmd.a
 $(call tests_of,fenced): $(unit)/vcs-fenced.a
+$(call tests_of,guard): $(unit)/vcs-gfs2-guard.a
 $(call tests_of,guestd): $(unit)/vcs-guestd.a
 $(call tests_of,pathd): $(unit)/vcs-pathd.a
 $(call tests_of,vcsctl): $(unit)/vcsctl.a
@@ -152,6 +153,10 @@ $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mount
 	guestd_request node_name_read
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
+
+$(unit)/lib/disk_identity_test: mocked += disk_open disk_close
+$(unit)/lib/fs_location_test: mocked += disk_open disk_close disk_identity_read fopen \
+	file_replace mkdir poll
 
 $(unit)/pathd/nodes_test: mocked += vcs_client_open vcs_client_close vcs_client_begin \
 	vcs_client_put_string vcs_client_dump vcs_client_call
