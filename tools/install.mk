@@ -90,7 +90,7 @@ endif
 
 # The keys and configuration in /etc/vcs are preserved.
 uninstall:
-	rm -f $(addprefix $(sbin)/,vcsctl $(all_daemons)) \
+	rm -f $(addprefix $(sbin)/,vcsctl vcs-gfs2-guard $(all_daemons)) \
 		$(patsubst %,$(units)/%.service,$(helper_units) vcs-dlmd@ vcs-guestd@ $(all_daemons)) \
 		$(units)/vcs-fence-test.timer $(units)/vcs-metrics.timer \
 		$(foreach page,$(pages),$(man)/man$(subst .,,$(suffix $(page)))/$(page))

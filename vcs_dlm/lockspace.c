@@ -380,7 +380,7 @@ static void lockspace_on_stop(struct vcs_listener *listener)
 static void log_failed_join(const struct lockspace *ls, int error)
 {
 	if (error == -EINVAL)
-		pr_err("%s: cannot join the lockspace: other nodes use vcs-dlmd for it; use either vcs-dlmd or vcs_dlm on all nodes\n",
+		pr_err("%s: cannot join the lockspace: other nodes use vcs-dlmd for it, or a node is running fsck.gfs2 or the like; wait for that, and use either vcs-dlmd or vcs_dlm on all nodes\n",
 		       ls->name);
 	else if (error == -EAFNOSUPPORT)
 		pr_err("%s: cannot join the lockspace: the members' addresses are not all IPv4 or all IPv6; correct the nodelist\n",

@@ -465,7 +465,7 @@ static void ls_on_group_message(struct vcs_listener *listener, uint32_t nodeid, 
 void ls_log_join_failure_or_exit(const struct lockspace *ls, bool level_differs, const char *reason)
 {
 	if (level_differs)
-		reason = "other nodes use this lockspace with the in-kernel DLM consumer (vcs_dlm)";
+		reason = "it is in use for fsck.gfs2 or with the in-kernel DLM consumer (vcs_dlm)";
 	if (ls->member_list.nr_members)
 		fatal_error(ls->name, reason);
 	log_kmsg_error("%s: cannot mount: %s", ls->name, reason);

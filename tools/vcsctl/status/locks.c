@@ -613,10 +613,14 @@ static json_t *filter_lockspace_listeners(json_t *listeners)
 {
 	size_t i;
 
-	for (i = json_array_size(listeners); i--; )
-		if (!dlm_group_lockspace_name(vcs_json_str(json_array_get(listeners, i),
-							   "listener")))
+	for (i = json_array_size(listeners); i--; ) {
+		const json_t *listener = json_array_get(listeners, i);
+
+		/* At the user level, the group is a claim (fs_claim.h), which has no locks. */
+		if (!dlm_group_lockspace_name(vcs_json_str(listener, "listener")) ||
+		    !strcmp(vcs_json_str(listener, "level"), "user"))
 			json_array_remove(listeners, i);
+	}
 	return listeners;
 }
 
