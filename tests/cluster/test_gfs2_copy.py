@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A node tries to mount a block-level copy of the shared disk (safety.rst, D4)."""
+"""A node tries to mount a block-level copy of the shared disk (safety.rst, D4 and D7)."""
 
 import pytest
 
+from lab import initramfs
 from stack import gfs2
 from stack.cluster import Cluster
 
@@ -30,6 +31,14 @@ def assert_mount_is_refused_as_wrong_disk(filesystem, nodeid, members, options=N
     assert not lab.events.find('dlm: gfs: dlm_recover', source='kernel', since=since)
 
 
+def assert_first_mount_is_refused(filesystem, nodeid, cause):
+    lab = filesystem.lab
+    since = lab.cursor()
+    assert filesystem.start_mount(nodeid).wait(), 'the mount of another disk succeeded'
+    lab.wait_for(rf'gfs: cannot mount: (\S+) may be a copy: .*{cause}.*"vcsctl fs moved \1"',
+                 nodeid, 'kernel', since)
+
+
 def test_mount_of_a_disk_copy_is_refused(lab):
     cluster, host = Cluster(lab), lab.hosts[3]
     original = gfs2.Gfs2(cluster).start(1, 2)
@@ -47,17 +56,57 @@ def test_mount_of_a_disk_copy_is_refused(lab):
     original.unmount()
     original.fsck()
 
-    # If the copy is mounted first, the original is refused, even after a reload of vcs-dlmd.
+    # With no node to compare with, the copy is refused until the filesystem has moved there.
+    assert_first_mount_is_refused(copy, 3, 'last mounted from another disk')
+    assert int(host.run(writes)) == 0
+    host.run(f'vcsctl fs moved --yes {COPY}')
     copy.mount(3)
+
+    # The original is then refused, even after a reload of vcs-dlmd.
     since = lab.cursor()
     gfs2.reload_dlmd(cluster[3])
     cluster[3].wait_kernel_message(r'gfs: dlm_recover \d+ generation 2 done', since)
     assert_mount_is_refused_as_wrong_disk(original, 1, 3)
+    cluster[1].vcsctl_must_fail(f'fs moved --yes {original.device}', 'lab:gfs is mounted on')
     copy.unmount(3)
+    assert_first_mount_is_refused(original, 3, 'has mounted a newer copy')
 
+    # Node 1 has not seen the move, so only the order of the mounts decides.
     mounts = {1: original.start_mount(1), 3: copy.start_mount(3)}
     winner, = (nodeid for nodeid, mount in mounts.items() if not mount.wait())
     original.finish(winner)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'], software=[initramfs.packaged_programs('iscsi', 'dmsetup')])
+def test_location_is_known_without_history_and_by_several_names(lab):
+    cluster = Cluster(lab)
+    original = gfs2.Gfs2(cluster).start(1)
+    original.unmount(1)
+
+    # Node 3 has never mounted the filesystem.
+    copy = copy_disk(original, 3)
+    assert_first_mount_is_refused(copy, 3, 'last mounted from another disk')
+    original.mount(3)
+    original.unmount(3)
+
+    # Node 2 knows the shared disk by another identifier, which it adds by mounting with node 1.
+    alias = gfs2.Gfs2(cluster, device='/dev/dm-0')
+    lab.hosts[2].run('dmsetup --noudevsync create alias --uuid LVM-alias '
+                     f'--table "0 {lab.disk.size // 512} linear {original.device} 0"')
+    assert_first_mount_is_refused(alias, 2, 'last mounted from another disk')
+    original.mount(1)
+    alias.mount(2)
+    original.unmount(1, 2)
+    alias.mount(2)
+    alias.unmount(2)
+
+    # A damaged record is replaced by the administrator.
+    lab.hosts[1].run(f'echo junk | dd of={original.device} bs=512 seek=105 conv=fsync')
+    assert_first_mount_is_refused(original, 1, 'record is damaged')
+    lab.hosts[1].run(f'vcsctl fs moved --yes {original.device}')
+    original.mount(1)
+    original.finish(1)
 
 
 @pytest.mark.release

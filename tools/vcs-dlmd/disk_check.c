@@ -21,6 +21,7 @@
 #include <syslog.h>
 #include "lib/clock.h"
 #include "lib/dlm_group.h"
+#include "lib/fs_location.h"
 #include "lib/gfs2_disk.h"
 #include "lib/group_members.h"
 #include "lib/log.h"
@@ -429,6 +430,20 @@ static int verify_marker_is_on_disk(const struct lockspace_disk *disk, uint32_t 
 	return -EMEDIUMTYPE;
 }
 
+/* Check a disk that no other node can confirm (safety.rst, D7). Returns true if it may be used. */
+static bool disk_is_recorded_location(const struct lockspace_disk *disk)
+{
+	const char *cause = fs_location_check(disk->device);
+	char path[DISK_PATH_MAX] = "DEVICE";
+
+	if (!cause)
+		return true;
+	disk_find_path(path, disk->device);
+	log_kmsg_error("%s: cannot mount: %s may be a copy: %s; %s \"vcsctl fs moved %s\"",
+		       disk->ls_name, path, cause, "mount the original, or run", path);
+	return false;
+}
+
 static void add_admitted_disk_locked(struct lockspace_disk *disk)
 {
 	disk->admitted = true;
@@ -498,6 +513,8 @@ static int evaluate_marker_answers(struct lockspace_disk *disk, const struct ans
 		check.request_at_ms = now_ms() + REPEAT_MS;
 		return finish_or_retry_disk_check(disk, -EAGAIN);
 	}
+	if (!disk_is_recorded_location(disk))
+		return finish_or_retry_disk_check(disk, -EMEDIUMTYPE);
 	if (verdict == VERDICT_UNVERIFIED)
 		log_text(LOG_WARNING,
 			 "%s: mounting without verifying that the disk is not a copy: node %u cannot write the disk marker",

@@ -8,6 +8,8 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/dlm_group.h"
+#include "lib/fs_claim.h"
+#include "lib/fs_location.h"
 #include "lib/log.h"
 #include "lib/reserved_disks.h"
 #include "errors.h"
@@ -84,12 +86,31 @@ static int ls_wait_for_admission(struct lockspace *ls)
 }
 
 /*
+ * Fail the mount if the filesystem is claimed (safety.rst, D6). The core would reject the join
+ * anyway, but could neither name the node nor allow for a claim that is about to end.
+ */
+static int ls_wait_until_unclaimed(struct lockspace *ls)
+{
+	uint64_t end = now_ms() + CLAIM_GRACE_MS;
+	uint32_t nodeid;
+
+	while ((nodeid = fs_claim_find_holder(ls->cluster, ls->name)) && now_ms() < end)
+		ls_wait(ls, RETRY_MS);
+	if (!nodeid)
+		return 0;
+	log_kmsg_error("%s: cannot mount: node %u has exclusive use of it, %s", ls->name, nodeid,
+		       "as for fsck.gfs2 or lock_nolock; mount again when that has ended");
+	return -EPERM;
+}
+
+/*
  * Check that the disk is not a clone (safety.rst, D4). Returns 0 or an error that fails the mount.
  */
 static int ls_verify_disk_is_shared(struct lockspace *ls)
 {
 	/* One disk is checked at a time. The other mounts sleep here instead of polling. */
 	static pthread_mutex_t queue = PTHREAD_MUTEX_INITIALIZER;
+	const char *error = NULL;
 	int ret;
 
 	if (ls->disk.admitted)
@@ -105,9 +126,15 @@ static int ls_verify_disk_is_shared(struct lockspace *ls)
 	if (!ls->disk.device)
 		return ret;
 	pthread_mutex_unlock(&queue);
-	if (!ret)
-		heartbeat_add_disk(ls->name);
-	return ret;
+	if (ret)
+		return ret;
+	heartbeat_add_disk(ls->name);
+	if (!gfs2_is_spectator(ls->cluster, ls->name))
+		error = fs_location_add(ls->disk.device);
+	if (error)
+		log_text(LOG_WARNING, "%s: cannot record the disk, so a copy may go unnoticed: %s",
+			 ls->name, error);
+	return 0;
 }
 
 static void ls_set_listener(struct lockspace *ls, struct vcs_listener *listener)
@@ -147,6 +174,9 @@ int ls_join_group(struct lockspace *ls)
 			log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
 			return -EPERM;
 		}
+		ret = ls->plocks.device ? ls_wait_until_unclaimed(ls) : 0;
+		if (ret)
+			return ret;
 		if (!orphans_read_journal_count(&ls->orphans)) {
 			log_kmsg_error("%s: cannot mount: cannot read the disk", ls->name);
 			return -EIO;

@@ -5,6 +5,8 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include "lib/fs_claim.h"
+#include "lib/fs_location.h"
 #include "lib/patch_level.h"
 #include "vcs-dlmd/sysfs.h"
 #include "vcs-dlmd/fs_health.h"
@@ -161,6 +163,8 @@ static void read_gfs2_attr(const struct gfs2 *fs, const char *file, char *text, 
 			 fs->checked, fs->state == MOUNTED, !fs->joined, fs->state == UNMOUNTING);
 	else if (!strcmp(file, "freeze"))
 		snprintf(text, size, "%d\n", fs->freezing && fs->state == MOUNTED);
+	else if (!strcmp(file, "lock_module/proto_name"))
+		snprintf(text, size, "lock_dlm\n");
 	else if (!strcmp(file, "id"))
 		snprintf(text, size, "8:%u\n", fs->number);
 	else if (!strcmp(file, "lock_module/block"))
@@ -331,6 +335,22 @@ void heartbeat_remove_disk(const char *ls_name)
 
 void heartbeat_update(const char *cluster)
 {
+}
+
+/* These replace fs_claim.c and fs_location.c. The model has only mounts, and no copied disks. */
+uint32_t fs_claim_find_holder(const char *cluster, const char *name)
+{
+	return 0;
+}
+
+const char *fs_location_check(dev_t device)
+{
+	return NULL;
+}
+
+const char *fs_location_add(dev_t device)
+{
+	return NULL;
 }
 
 /* Replaces nodelist_check.c, because the model's provider has no nodelist. */

@@ -16,6 +16,12 @@ static enum vcs_group_phase peer_phase;	/* node 2's phase in the lockspace's gro
 static enum vcs_level peer_level;
 static char logged[256];
 static struct write_job *started_write;
+static const char *location_error;
+
+const char *fs_location_check(dev_t device)
+{
+	return location_error;
+}
 
 bool disk_marker_read(dev_t device, struct disk_marker *marker)
 {
@@ -173,6 +179,7 @@ static int setup(void **state)
 	peer_phase = VCS_GROUP_FAILED;
 	peer_level = VCS_LEVEL_LOCK;
 	is_readable = true;
+	location_error = NULL;
 	start_recovery();
 	return 0;
 }
@@ -195,6 +202,25 @@ static void test_mount_is_refused_if_disk_marker_is_unchanged(void **state)
 	assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
 	assert_false(disk.admitted);
 	assert_non_null(strstr(logged, "/dev/sdb is not the disk that node 3 has mounted"));
+}
+
+/* safety.rst, D7 */
+static void test_location_record_decides_only_without_a_marker(void **state)
+{
+	static const enum msg_type answers[] = { MSG_NOT_MOUNTED, MSG_CANNOT_WRITE, MSG_WRITTEN };
+
+	for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
+		setup(state);
+		location_error = "it has moved";
+		send_own_request();
+		set_marker_on_disk(recovery_seq, 1);
+		receive_answer(1, MSG_NOT_MOUNTED);
+		receive_answer(2, answers[i]);
+		assert_int_equal(disk_check_poll(&disk),
+				 answers[i] == MSG_WRITTEN ? 0 : -EMEDIUMTYPE);
+		assert_int_equal(disk.admitted, answers[i] == MSG_WRITTEN);
+	}
+	assert_non_null(strstr(logged, "vcsctl fs moved /dev/sdb"));
 }
 
 static void test_marker_written_for_later_request_allows_the_mount(void **state)
@@ -394,6 +420,7 @@ int main(void)
 		cmocka_unit_test_setup(test_mount_is_refused_if_disk_marker_is_unchanged, setup),
 		cmocka_unit_test_setup(test_marker_written_for_later_request_allows_the_mount,
 				       setup),
+		cmocka_unit_test(test_location_record_decides_only_without_a_marker),
 		cmocka_unit_test(test_marker_written_for_earlier_request_is_not_accepted),
 		cmocka_unit_test_setup(test_marker_is_compared_if_any_member_could_write_it, setup),
 		cmocka_unit_test_setup(test_mount_is_refused_if_disk_marker_is_unreadable, setup),

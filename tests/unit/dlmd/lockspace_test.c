@@ -203,6 +203,11 @@ bool __wrap_orphans_read_journal_count(struct orphans *orphans)
 	return disk_readable;
 }
 
+uint32_t fs_claim_find_holder(const char *cluster_name, const char *name)
+{
+	return 0;
+}
+
 int __wrap_disk_check_poll(struct lockspace_disk *disk)
 {
 	return disk_check_error;
