@@ -182,7 +182,7 @@ class Totals:
         for case, outcome in cases.items():
             self._record(case, outcome)
         if not cases or (report.failed and 'failed' not in cases.values()):
-            self._record(name, report.outcome)
+            self._record(name, 'passed' if hasattr(report, 'wasxfail') else report.outcome)
 
     def pytest_unconfigure(self):
         if not self.outcomes:

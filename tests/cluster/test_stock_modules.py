@@ -24,7 +24,10 @@ def assert_refused_and_reported(filesystem, node, *modules):
                   f'[cluster]\n[node {node.nodeid}]\naddress = {node.host.address}\n')
     report = node.vcsctl('check /tmp/lab.conf')[1]
     assert re.search(f'^FAIL +{module.upper()} +the loaded module', report, re.M), report
-    assert node.query('status')['unfixed_modules'] == list(modules)
+    status = node.query('status')
+    assert status['unfixed_modules'] == list(modules)
+    assert status['direct_io'] == {'safe': False, 'claimed': False,
+                                   'nodes_without_fix': [node.nodeid]}
     assert 'vcs_direct_io_safe{cluster="lab"} 0\n' in node.vcsctl('metrics')[1]
 
 

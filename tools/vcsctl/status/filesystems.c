@@ -68,7 +68,7 @@ static json_t *group_member_ids(const json_t *groups, const char *group)
 void cluster_add_unfixed_modules(json_t *cluster)
 {
 	static const char *const modules[] = { "dlm", "gfs2" };
-	json_t *unfixed = json_array();
+	json_t *unfixed = json_array(), *nodes = json_array();
 	char dir[32];
 
 	for (size_t i = 0; i < sizeof(modules) / sizeof(*modules); i++) {
@@ -77,6 +77,11 @@ void cluster_add_unfixed_modules(json_t *cluster)
 			json_array_append_new(unfixed, json_string(modules[i]));
 	}
 	json_object_set_new(cluster, "unfixed_modules", unfixed);
+	if (json_array_size(unfixed))
+		json_array_append(nodes, json_object_get(cluster, "local_node"));
+	json_object_set_new(cluster, "direct_io",
+			    json_pack("{s:b, s:b, s:o}", "safe", !json_array_size(unfixed),
+				      "claimed", false, "nodes_without_fix", nodes));
 }
 
 static json_t *filesystem_new(const char *name, const char *type, const char *state, json_t *ids)

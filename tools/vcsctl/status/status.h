@@ -91,7 +91,10 @@ const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t 
 /* Returns this node's filesystems and lockspaces. @listeners is the dump of the listeners. */
 json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners);
 
-/* Add "unfixed_modules" to @cluster: those of dlm and gfs2 that are loaded, but lack the fixes. */
+/*
+ * Add "unfixed_modules" to @cluster: those of dlm and gfs2 that are loaded, but lack the fixes.
+ * Also add "direct_io", which is safe if there are none.
+ */
 void cluster_add_unfixed_modules(json_t *cluster);
 
 bool fence_daemon_is_running(void);
