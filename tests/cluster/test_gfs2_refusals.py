@@ -56,7 +56,8 @@ def mount_after_claim(filesystem, *nodeids):
 
 def start_mkfs_at_its_prompt(host):
     """Return the job of an mkfs.gfs2 that waits for an answer in /tmp/answer."""
-    job = host.spawn(f'mkfifo /tmp/answer; exec {MKFS.replace(" -O", "")} <>/tmp/answer', 'mkfs')
+    command = MKFS.replace(' -O', '').replace('lab:gfs', 'lab:new')
+    job = host.spawn(f'mkfifo /tmp/answer; exec {command} <>/tmp/answer', 'mkfs')
     host.lab.poll(lambda: not host.try_run('ls -l /proc/[0-9]*/exe | grep -q mkfs.gfs2.distrib')[0],
                   10, 'mkfs.gfs2 to start')
     return job
@@ -170,6 +171,31 @@ def test_claim_lasts_as_long_as_its_program(lab):
     cluster.wait_fenced(winner, since)
     mount.result()
     assert filesystem.verify_synced_writes(1) == 3
+
+
+@pytest.mark.slow
+@pytest.mark.lab(any_manager=False)
+def test_waiting_mount_notices_a_new_name_and_eviction_ends_the_program(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    filesystem.unmount(1)
+
+    since = lab.cursor()
+    mkfs = start_mkfs_at_its_prompt(lab.hosts[2])
+    mount = filesystem.start_mount(1)
+    lab.wait_for('gfs: joining the lockspace group', 1, 'kernel', since)
+    lab.hosts[2].run('echo y >/tmp/answer')
+    mkfs.result()
+    assert mount.wait(), 'lab:new was mounted with the locks of lab:gfs'
+    lab.wait_for('lock protocol or table has changed on disk', 1, 'kernel', since)
+
+    mkfs = start_mkfs_at_its_prompt(lab.hosts[3])
+    lab.power.set_mode('failing')
+    lab.network.partition([1, 2], [3])
+    cluster.wait_members([1, 2], on=[1, 2])
+    lab.network.heal()
+    lab.wait_for('killed, because this node was evicted', 3, 'mkfs', since)
+    assert mkfs.wait()
 
 
 @pytest.mark.slow
