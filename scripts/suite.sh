@@ -22,8 +22,8 @@ find_mirror()
 		'Origin: Debian' "Label: $1" 2>/dev/null | head -n 1
 }
 
-# open_suite SUITE [ARCH]: update the package lists of the suite and of its security archive, and
-# lock them until the script exits.
+# open_suite SUITE [ARCH]: update the package lists of the suite, with its security archive or the
+# suite that it backports to, and lock them until the script exits.
 open_suite()
 {
 	local mirror
@@ -44,7 +44,9 @@ open_suite()
 		exit_unavailable "no Debian mirror in apt's package lists: run apt-get update"
 	echo "deb [signed-by=$keyring] $mirror $suite main" >"$apt/sources.list"
 	case $suite in
-	sid | *-*) ;;
+	sid) ;;
+	*-backports)
+		echo "deb [signed-by=$keyring] $mirror ${suite%-*} main" >>"$apt/sources.list" ;;
 	*)
 		mirror=$(find_mirror Debian-Security)
 		echo "deb [signed-by=$keyring] ${mirror:-http://security.debian.org/debian-security}" \
@@ -63,6 +65,7 @@ suite_apt()
 	"$@" -qq -o Dir::Etc::sourcelist="$apt/sources.list" -o Dir::Etc::sourceparts=/dev/null \
 		-o Dir::State="$apt/state" -o Dir::State::status=/dev/null \
 		-o APT::Architecture="$arch" -o APT::Architectures="$arch" \
+		-o APT::Default-Release="/^$suite/" \
 		-o Dir::Cache="$apt/cache" -o APT::Sandbox::User=root 2>>"$apt/log" 9>&-
 }
 
