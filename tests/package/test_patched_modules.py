@@ -92,8 +92,8 @@ class Kernel:
         directory = f'lib/modules/{release}/kernel/fs'
         return self.build_package(
             f'linux-image-{release}', version,
-            f'sh /tmp/stub-modules description={version} {directory}/dlm/dlm {directory}/gfs2/gfs2; '
-            f'mkdir -p boot; : >boot/vmlinuz-{release}; '
+            f'sh /tmp/stub-modules description={version} {directory}/dlm/dlm '
+            f'{directory}/gfs2/gfs2; mkdir -p boot; : >boot/vmlinuz-{release}; '
             f'printf "#!/bin/sh\\ndepmod {release}\\n" >DEBIAN/postinst; chmod 755 DEBIAN/postinst')
 
     def build_stub_source(self, version, change=':'):
@@ -103,7 +103,8 @@ class Kernel:
             self.source, version,
             f'mkdir -p usr/src/{self.source}; (cd usr/src/{self.source}; '
             f'tar -C {support.run(support.SCRIPTS / "kernel-source")} -c {files} | tar -x; '
-            f'{change}; cd ..; XZ_OPT=-0 tar --remove-files -cJf {self.source}.tar.xz {self.source})')
+            f'{change}; cd ..; '
+            f'XZ_OPT=-0 tar --remove-files -cJf {self.source}.tar.xz {self.source})')
 
 
 def check_module_signature(kernel, module):
