@@ -184,6 +184,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
 
     # The cluster name that is stored in the filesystem can be changed.
     *_, (rename,) = guide('installation/migrating.rst', 'Migrating to VCS')
+    rename = rename.replace(' override ', ' override --yes ')
     lab.run_on_all('umount /srv', [1, 2], 120)
     enter(first, rename.replace('alpha', 'another'))
     assert not command_succeeds(first, 'mount /srv', 120)
@@ -216,6 +217,15 @@ def test_readme_quick_start_mounts_gfs2_on_all_nodes(lab):
     report = run_vcsctl_check(first)
     for line in 'DLM +fixed module .* is loaded', 'GFS2 +fixed module .* is loaded', 'sysctl':
         assert re.search(f'^OK +{line}', report, re.M), report
+
+    # A node that has unmounted cannot destroy the filesystem under the others.
+    enter(first, 'umount /srv')
+    for command in *mkfs, 'fsck.gfs2 -y /dev/san/data':
+        assert 'alpha:data is mounted on' in enter(first, f'! {command}')
+    assert 'permission denied' in enter(
+        first, '! mount -o lockproto=lock_nolock /dev/san/data /mnt')
+    enter(first, 'mount /srv')
+    assert enter(first, 'cat /srv/written').split() == ['1', '2', '3']
 
 
 def check_guest_network(host):
@@ -461,8 +471,8 @@ def test_package_and_kernel_upgrade_on_one_node_does_not_interrupt_the_others(la
     install_headers = f'apt-get install linux-headers-{release}'
     assert install_headers in enter(host, f'apt-get install linux-image-{release}', timeout=1200)
     assert 'the build failed' in enter(host, install_headers, timeout=1200)
-    assert re.search(f'^FAIL +module .* not installed for kernel {re.escape(release)}: the build failed',
-                     run_vcsctl_check(host), re.M)
+    assert re.search(f'^FAIL +module .* not installed for kernel {re.escape(release)}: '
+                     'the build failed', run_vcsctl_check(host), re.M)
     rebuild, rebuild_dlm = guide('admin/maintenance.rst', 'Rebuilding the modules manually')
     assert f'vcs-dkms: no modules for {release}' in enter(host, *rebuild, timeout=1200)
     wait_writes(1, 2, 3)
