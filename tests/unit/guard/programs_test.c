@@ -39,6 +39,7 @@ static void test_commands_that_may_write_need_a_claim(void **state)
 		"fsck.gfs2 -- /dev/a -n", "fsck.gfs2 -n --future /dev/a", "gfs2_mkfs -n /dev/a",
 		"tunegfs2 -L -l /dev/a", "tunegfs2 -l -o locktable=a:b /dev/a", "gfs2_edit /dev/a",
 		"gfs2_edit -p sb field sb_bsize 512 /dev/a",
+		"gfs2_edit -p 99 blockalloc 0 /dev/a", "gfs2_edit -p sb rgflags 0 1 /dev/a",
 		"gfs2_edit restoremeta savemeta /dev/a",
 	};
 

@@ -18,6 +18,7 @@ static const char make_sysfs[] =
 	"	shift 3; for slave; do ln -s $PWD/$slave $d/slaves; done; }\n"
 	"disk a naa.a 1; disk a2 naa.a 1; disk a3 naa.a 1; disk snap naa.snap 1; disk b naa.b 2\n"
 	"part a 1; part a 2; part a2 1; mkdir plain plain2 serial; echo 7 >serial/serial\n"
+	"mkdir nvme nvme-snap; echo eui.1 >nvme/wwid; echo eui.2 >nvme-snap/wwid\n"
 	"map mpath mpath-a 1 a a2; map repathed mpath-a 1 a3\n"
 	"map kpartx part1-mpath-a 0 mpath\n"
 	"map lv LVM-x 0 mpath; map grown LVM-x 0 a b; map moved LVM-x 0 b\n"
@@ -55,7 +56,7 @@ static void test_copies_differ_but_paths_and_extents_do_not(void **state)
 		{ "lv", "grown", true }, { "lv", "moved", true }, { "lv", "moving", true },
 		{ "lv", "lv-snapshot", false }, { "lv", "lun-snapshot", false },
 		{ "moving", "lun-snapshot", false }, { "grown", "mixed", false },
-		{ "lv", "a", false },
+		{ "lv", "a", false }, { "nvme", "nvme-snap", false },
 	};
 	char dir[] = "/tmp/disk_identity_test.XXXXXX", remove[64];
 	struct disk_identity a, b;

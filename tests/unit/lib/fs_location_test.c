@@ -14,13 +14,13 @@ static struct image {
 
 static union record memories[2];
 static int node;
-static bool identifiers_differ_by_node;
-static unsigned int nr_writes, writes_to_lose;
+static bool identifiers_differ_by_node, record_is_unreadable;
+static unsigned int nr_writes, nr_synced, writes_to_lose;
 
 static bool read_image(struct disk *disk, uint64_t at, void *data, size_t len)
 {
 	memcpy(data, (char *)disk->arg + at, len);
-	return true;
+	return !record_is_unreadable || at != RECORD_OFFSET;
 }
 
 static bool write_image(struct disk *disk, const struct disk_write *writes, unsigned int nr,
@@ -33,6 +33,7 @@ static bool write_image(struct disk *disk, const struct disk_write *writes, unsi
 
 static bool sync_image(struct disk *disk)
 {
+	nr_synced = nr_writes;
 	return true;
 }
 
@@ -100,7 +101,9 @@ static int setup(void **state)
 	images[COPY] = images[ORIGINAL];
 	memset(memories, 0, sizeof(memories));
 	identifiers_differ_by_node = false;
+	record_is_unreadable = false;
 	nr_writes = 0;
+	nr_synced = 0;
 	writes_to_lose = 0;
 	return 0;
 }
@@ -113,6 +116,7 @@ static void test_copy_is_refused_on_any_node_until_the_move(void **state)
 	assert_refused(1, COPY, "another disk");
 	mount_first(1, ORIGINAL);
 	assert_int_equal(nr_writes, 1);
+	assert_int_equal(nr_synced, 1);
 
 	/* Node 0 is down during the move. */
 	assert_null(fs_location_move(COPY));
@@ -210,6 +214,32 @@ static void test_foreign_data_is_never_overwritten(void **state)
 	assert_int_equal(nr_writes, 0);
 }
 
+static void test_unreadable_record_is_refused(void **state)
+{
+	record_is_unreadable = true;
+	assert_refused(0, ORIGINAL, "cannot be read");
+}
+
+/* Node 1 makes the move without any record, but node 0 remembers an earlier move. */
+static void test_move_outranks_what_only_another_node_remembers(void **state)
+{
+	mount_first(0, ORIGINAL);
+	memories[0].generation = htole64(5);
+	memories[0].crc = htole32(record_crc(&memories[0]));
+	node = 1;
+	assert_null(fs_location_move(COPY));
+	mount_first(0, COPY);
+}
+
+static void test_filesystem_that_fsck_has_marked_is_still_shared(void **state)
+{
+	struct gfs2_super super;
+
+	strcpy(images[ORIGINAL].sb.sb_lockproto, "fsck_dlm");
+	assert_true(gfs2_super_read(ORIGINAL, &super));
+	assert_int_equal(super.kind, SUPER_SHARED);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -224,6 +254,9 @@ int main(void)
 				       setup),
 		cmocka_unit_test_setup(test_later_format_is_refused_and_kept, setup),
 		cmocka_unit_test_setup(test_foreign_data_is_never_overwritten, setup),
+		cmocka_unit_test_setup(test_unreadable_record_is_refused, setup),
+		cmocka_unit_test_setup(test_move_outranks_what_only_another_node_remembers, setup),
+		cmocka_unit_test_setup(test_filesystem_that_fsck_has_marked_is_still_shared, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
