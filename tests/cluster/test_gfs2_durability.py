@@ -6,7 +6,7 @@ import struct
 import pytest
 
 from lab import nbdlog
-from stack import gfs2
+from stack import gfs2, san
 from stack.cluster import Cluster
 from stack.gfs2 import MOUNT_POINT
 
@@ -70,15 +70,50 @@ def test_log_header_waits_for_its_transaction(lab):
     filesystem.finish(1, 2, fsck=True)
 
 
+def hold_move_out_of_the_inode(lab, journals):
+    """Let a synced file outgrow its inode, and start a commit while the disk holds its data."""
+    lab.hosts[VICTIM].run(f'touch {MOUNT_POINT}/other && echo synced >{FILE} && sync && '
+                          f'head -c {BLOCK - 100} /dev/zero >>{FILE}')
+    files = max(journals) + gfs2.JOURNAL_BYTES
+    start_sync_and_hold(lab, files, lab.disk.size - files)
+
+
 @pytest.mark.lab(fix='wait-for-ordered-data')
 def test_synced_data_survives_its_move_out_of_the_inode(lab):
     filesystem, journals = start_with_journals(lab)
-    lab.hosts[VICTIM].run(f'touch {MOUNT_POINT}/other && echo synced >{FILE} && sync && '
-                          f'head -c {2 * BLOCK} /dev/zero >>{FILE}')
-    files = max(journals) + gfs2.JOURNAL_BYTES
-    start_sync_and_hold(lab, files, lab.disk.size - files)
+    hold_move_out_of_the_inode(lab, journals)
     cut_power(filesystem)
     assert lab.hosts[1].run(f'head -c 6 {FILE}') == 'synced'
+
+
+@pytest.mark.slow
+@pytest.mark.lab(fix='wait-for-ordered-data')
+def test_synced_data_survives_a_failed_move_out_of_the_inode(lab):
+    """Only the data fails: the disk would accept the log header."""
+    _, journals = start_with_journals(lab)
+    gfs2.expect_panic(lab.hosts[VICTIM])
+    hold_move_out_of_the_inode(lab, journals)
+    lab.disk.block(VICTIM)
+    lab.disk.release(VICTIM)
+    while lab.disk.held_writes(VICTIM):
+        pass
+    lab.disk.unblock(VICTIM)
+    lab.hosts[VICTIM].wait_exit()
+    assert 'Error writing ordered data' in lab.hosts[VICTIM].console_tail(300)
+    assert lab.hosts[1].run(f'head -c 6 {FILE}') == 'synced'
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4, disk_size=san.DISK_MIB, disk_log=False, software=[san.INITIATOR],
+                 fix='O_DSYNC')
+def test_direct_synchronous_write_commits_its_blocks_on_a_disk_with_fua(lab):
+    san.San(lab, paths=san.PATHS[:1]).connect()
+    assert lab.hosts[VICTIM].read('/sys/block/sda/queue/fua') == '1'
+    filesystem = gfs2.Gfs2(Cluster(lab, nodeids=[1, 2, 3])).start()
+    lab.hosts[VICTIM].run(f'touch {MOUNT_POINT}/direct && sync')
+    filesystem.start_writer(VICTIM, 'direct', pause_ms=0, count=16, direct=True).result()
+    lab.hosts[VICTIM].kill()
+    assert filesystem.verify_synced_writes(1) == 16
 
 
 @pytest.mark.lab(fix='fsync-even-if-the-inode-is-clean')
@@ -169,6 +204,27 @@ def test_survivors_use_the_space_of_a_failed_node_on_a_full_filesystem(lab):
     lab.hosts[1].run(f'rm {MOUNT_POINT}/1.*')
     filesystem.write_on_all([1, 2])
     filesystem.finish(1, 2)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=2, fix='spin-in-logd')
+def test_deleting_a_large_file_while_the_journal_is_in_use_completes(lab):
+    """The deletion must wait for most of the journal. A spin would stop the virtual clock."""
+    gfs2.Gfs2(Cluster(lab)).start(1)
+    lab.hosts[1].run(f'cd {MOUNT_POINT} && touch large && fallocate -l 8M large && '
+                     'mkdir $(seq 500) && sync . && rm large', 120)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=2, fix='full-filesystem')
+def test_full_filesystem_with_quotas_causes_no_panic(lab):
+    gfs2.Gfs2(Cluster(lab), options='noatime,quota=on,quota_quantum=30').start(1)
+    lab.hosts[1].run(f'cd {MOUNT_POINT} && touch large rest && '
+                     '! dd if=/dev/zero of=large bs=1M && ! dd if=/dev/zero of=rest bs=4k && '
+                     'chown 5000 large && '
+                     'i=0 && while true >small$i; do i=$((i + 1)); done', 300)
+    lab.sleep(35)
+    lab.hosts[1].run(f'rm {MOUNT_POINT}/large && sync')
 
 
 @pytest.mark.slow

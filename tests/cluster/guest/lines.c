@@ -8,7 +8,7 @@
  * -s: other nodes append to the same file. Call flock() around each write. Begin
  * each write with a newline, because a failed node may have left an incomplete line.
  * -p: like -s, with a POSIX lock in place of flock().
- * -d: allocate COUNT sectors, and write each line to one of them with direct I/O.
+ * -d: allocate COUNT sectors, and write each line to one of them with O_DIRECT | O_DSYNC.
  */
 #define _GNU_SOURCE
 #include <err.h>
@@ -48,8 +48,12 @@ int main(int argc, char **argv)
 	pause.tv_nsec = atol(argv[3]) % 1000 * 1000000;
 	count = argc > 4 ? atol(argv[4]) : 0;
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	fd = open(argv[1], O_CREAT | O_WRONLY | O_CLOEXEC | (direct ? O_DIRECT : O_APPEND), 0644);
-	if (fd < 0 || (direct && fallocate(fd, 0, 0, count * SECTOR)))
+	fd = open(argv[1], O_CREAT | O_WRONLY | O_APPEND | O_CLOEXEC, 0644);
+	/* With O_DSYNC, fallocate() itself would sync. */
+	if (fd >= 0 && direct)
+		fd = fallocate(fd, 0, 0, count * SECTOR) ?:
+		     open(argv[1], O_WRONLY | O_DIRECT | O_DSYNC | O_CLOEXEC);
+	if (fd < 0)
 		err(1, "%s", argv[1]);
 	for (i = 1; !count || i <= count; i++) {
 		len = snprintf(line, sizeof(line), "%s%s %ld\n", shared ? "\n" : "", argv[2], i);
@@ -58,7 +62,7 @@ int main(int argc, char **argv)
 			len = SECTOR;
 		}
 		if ((shared && lock_file(fd, posix, true)) || write(fd, line, len) != len ||
-		    (shared && lock_file(fd, posix, false)) || (direct ? fdatasync : fsync)(fd))
+		    (shared && lock_file(fd, posix, false)) || (!direct && fsync(fd)))
 			err(1, "%s: cannot write line %ld", argv[1], i);
 		printf("synced %ld\n", i);
 		nanosleep(&pause, NULL);
