@@ -34,7 +34,7 @@ printf '      "guest": "%s",\\n' web mail
     ('c', 'check cluster'),
     ('fence ', 'confirm list node test'),
     ('key ', 'rotate'),
-    ('help f', 'fence'),
+    ('help f', 'fence fs'),
     ('help node d', 'drain'),
     ('help node drain ', ''),
     ('cluster join --w', '--wait'),
