@@ -69,7 +69,8 @@ def model_compiler_flags():
     out = support.BUILD / 'style-model'
     support.make('tests/model', f'out={out}', out / 'include/.made')
     commands = support.run('make', '-nB', '-C', 'tests/model', f'out={out}', 'CC=compile')
-    return {name: [flag for flag in flags.split() if flag.startswith(('-D', '-I', '-Wno-'))]
+    kept = '-D', '-I', '-Wno-', '-std='
+    return {name: [flag for flag in flags.split() if flag.startswith(kept)]
             for flags, name in re.findall(rf'^compile (.*) -c -o \S+ {TOP}/(tests/\S+)$',
                                           commands, re.MULTILINE)}
 
