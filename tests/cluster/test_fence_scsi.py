@@ -114,7 +114,7 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     filesystem.wait_writes('victim')
 
     since = lab.cursor()
-    lab.hosts[3].allow('gfs2|GFS2')
+    gfs2.expect_panic(lab.hosts[3])
     lab.network.partition([3], [1, 2])
     cut = cluster.wait_event('fence', since, nodeid=3, fence_state='storage-fenced')
     filesystem.start_writer(1, 'successor', 'victim', count=20)
@@ -123,9 +123,8 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify_synced_writes(2)
 
-    # Node 3 is notified of its eviction, and reboots.
-    lab.hosts[3].expect_exit()
-    lab.network.heal()
+    # Node 3 has panicked, because the disk rejected its next write.
     lab.hosts[3].wait_exit()
+    assert gfs2.PANIC in lab.hosts[3].console_tail(300)
     filesystem.unmount(1, 2)
     cluster.leave(1, 2)
