@@ -68,8 +68,7 @@ htmldocs:
 
 demo:
 	@scripts/deps qemu $(if $(filter userbridge,$(PROVIDER)),corosync) \
-		$(if $(filter guests,$(CONSUMER)),libvirt kunit) \
-		$(if $(filter kernel-dlm,$(CONSUMER)),kunit)
+		$(if $(filter guests,$(CONSUMER)),libvirt kunit)
 	@$(python) -m demo --provider $(PROVIDER) --consumer $(CONSUMER)
 
 # Kernels are built before pytest starts, so that their progress is visible.
