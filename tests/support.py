@@ -71,7 +71,8 @@ def ccache_env():
 def make(directory, *args):
     """Run make in a directory relative to TOP. Repeating a call in one process does nothing."""
     with locked(BUILD / 'locks' / str(directory).replace('/', '-')):
-        run('make', '-s', f'-j{os.cpu_count()}', '-C', directory, *args, env=ccache_env())
+        run('make', '-s', f'-j{os.cpu_count()}', '-C', directory, *args,
+            env=ccache_env() | {'CCACHE_BASEDIR': str(TOP)})
 
 
 def once_per_run(name, action):

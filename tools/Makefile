@@ -100,9 +100,14 @@ $(out)/lib/libvcs.so: $(out)/lib/$(libvcs_soname)
 exported := $(addprefix $(out)/include/,$(headers) linux/vcs_reserve.h uapi/linux/vcs.h)
 .SECONDARY: $(exported)
 
+# ccache shares objects between checkouts by making paths relative, also in the .d files. Compile
+# in the top directory, so that those paths mean the same to each Makefile that includes this one.
+VPATH := $(top)
+compile = cd $(top) && $(CC) $(CPPFLAGS) $(CFLAGS) $(flags) -MT $@ -c -o $@ $(abspath $<)
+
 $(out)/obj/%.o: $(top)/%.c | $(exported)
 	@mkdir -p $(@D)
-	$(call run,CC,$(CC) $(CPPFLAGS) $(CFLAGS) $(flags) -c -o $@ $<)
+	$(call run,CC,$(compile))
 
 $(out)/include/linux/%.h: $(top)/include/uapi/linux/%.h
 	@mkdir -p $(@D)

@@ -45,7 +45,7 @@ $(out)/tests/kunit/%.o: flags += -DIS_TEST -Wno-unused-variable
 
 $(out)/%.o: $(top)/%.c | $(out)/include/.made
 	@mkdir -p $(@D)
-	$(CC) $(cflags) $(flags) -c -o $@ $<
+	$(CC) $(cflags) $(flags) -MT $@ -c -o $@ $<
 
 # Every kernel header that a source file includes is a link to kernel.h.
 $(out)/include/.made: $(wildcard $(top)/vcs/*/*.[ch] $(top)/tests/kunit/*.[ch])

@@ -22,12 +22,11 @@ $(tests): %: $(unit)/%
 	@:
 
 # Only the linker refers to the __wrap_ functions, so they have no prototypes.
-compile = $(CC) $(CPPFLAGS) $(CFLAGS) $(flags) -Wno-unused-parameter \
-	-Wno-missing-prototypes $(extra) -I. -c -o $@ $<
+test_flags = -Wno-unused-parameter -Wno-missing-prototypes $(extra) -I$(CURDIR)
 
 $(unit_objects): $(unit)/%.o: %.c | $(exported)
 	@mkdir -p $(@D)
-	$(call run,CC,$(compile))
+	$(call run,CC,$(compile) $(test_flags))
 
 $(addprefix $(unit)/,$(tests)): %: %.o $(libraries)
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) $(extra) -o $@ $(filter %.o,$^) \
@@ -143,7 +142,7 @@ $(unit)/dlmd/journal_replay_test $(unit)/dlmd/journal_replay_test.o $(sanitized)
 	private extra := -fsanitize=address,undefined -fno-sanitize-recover=all
 $(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
 	@mkdir -p $(@D)
-	$(call run,CC,$(compile))
+	$(call run,CC,$(compile) $(test_flags))
 
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \
 	virDomainMigrateToURI3 virGetLastError virGetLastErrorCode shared_mounts_find \
