@@ -104,23 +104,41 @@ clear_failure()
 	rm -f "$notes/$1" "$logs/$1"
 }
 
+# install_build RELEASE: replace the modules by those that DKMS has built. Return 1 on failure.
+install_build()
+{
+	local directory="/lib/modules/$1/updates/dkms" module previous status=0
+
+	previous=$(mktemp -d) || return
+	for module in $modules; do
+		cp -p "$directory/$module".ko* "$previous" 2>/dev/null
+	done
+	delete_module_files "$1"
+	# Do not rely on the exit status: without --force, DKMS 3.2 also rebuilds dependent
+	# modules here, and fails if a dependent module fails to build.
+	dkms install --force-version-override -m "$name" -v "$version" -k "$1"
+	if ! dkms_has_installed_modules "$1"; then
+		forget_build "$1"
+		delete_module_files "$1"
+		mkdir -p "$directory"
+		cp -p "$previous"/* "$directory" 2>/dev/null && depmod "$1"
+		status=1
+	fi
+	rm -r "$previous"
+	return $status
+}
+
 # build_and_install RELEASE: return 1 on failure, and append the build log to $logs/RELEASE.
 build_and_install()
 {
 	local output
 
 	forget_build "$1"
-	if output=$(dkms build -m "$name" -v "$version" -k "$1" 2>&1); then
-		delete_module_files "$1"
-		# Do not rely on the exit status: without --force, DKMS 3.2 also rebuilds dependent
-		# modules here, and fails if a dependent module fails to build.
-		output=$(dkms install --force-version-override -m "$name" -v "$version" -k "$1" 2>&1) ||
-			echo "$output" | tail -n 5 >&2
-		if dkms_has_installed_modules "$1"; then
-			clear_failure "$1"
-			sync -f "/lib/modules/$1"
-			return 0
-		fi
+	if output=$(dkms build -m "$name" -v "$version" -k "$1" 2>&1) &&
+	   output=$(install_build "$1" 2>&1); then
+		clear_failure "$1"
+		sync -f "/lib/modules/$1"
+		return 0
 	fi
 	# DKMS uses one log for all kernels.
 	mkdir -p "$logs"

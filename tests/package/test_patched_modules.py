@@ -178,6 +178,10 @@ def check_failed_upgrade_keeps_the_modules(kernel):
     machine.write('etc/dkms/vcs-dlm.conf', 'MAKE[0]=false\n')
     assert 'vcs-dlm-dkms: keeping the previous' in kernel.install('--reinstall vcs-dlm-dkms')
     kernel.assert_fixed('WARN .* an earlier build .*the build failed.*')
+    # DKMS builds the modules, and then refuses to install them.
+    machine.write('etc/dkms/vcs-dlm.conf', 'PRE_INSTALL=../../../bin/false\n')
+    assert 'vcs-dlm-dkms: keeping the previous' in machine.run(BUILD)
+    kernel.assert_fixed('WARN .* an earlier build .*the build failed.*')
     machine.write('etc/dkms/vcs.conf', 'MAKE[0]=false\n')
     assert 'vcs-dkms: keeping the previous' in kernel.install('--reinstall vcs-dkms')
     assert kernel.modinfo('version', 'vcs')
