@@ -11,10 +11,11 @@
 # make demo           three hosts, a failure and the recovery; KEEP=1 leaves them up
 #                     PROVIDER=cman|userbridge, CONSUMER=gfs2|kernel-dlm|minigfs|guests
 # make quick          unit tests and models; needs no kernel
-# make check          also KUnit and the main cluster tests
-# make check-slow     the other cluster tests, QEMU, lockdep, packages and style
-# make check-release  everything, with soak tests and mutation tests; takes hours
+# make check          also KUnit, and one cluster test for each feature
+# make check-slow     style, packages and more cluster tests; SHARE=K/N runs fewer of those
+# make check-release  every test once; PART=code|packages|cluster|machines|debian
 #                     SEED= repeats a run, PYTEST= passes arguments such as -x
+# make soak           random tests, variants and seeds; MINUTES=, VARIANTS=
 # make conformance    test a provider: PROVIDER=NAME; for your own also SOURCE=DIR, OPTIONS=
 # make bench          benchmarks; PARTS=, ROUNDS=, DOCUMENT=1; PARTS=--help lists them
 # make clean          remove build/
@@ -24,13 +25,14 @@
 
 .DEFAULT_GOAL := all
 .PHONY: all modules tools kernel-dlm install uninstall deb htmldocs demo quick check check-slow \
-	check-release conformance bench clean help
+	check-release soak conformance bench clean help
 
 KDIR ?= $(shell scripts/kernel-headers)
 override DESTDIR := $(if $(DESTDIR),$(abspath $(DESTDIR)))
 PREFIX ?= /usr
 PROVIDER ?= cman
 CONSUMER ?= gfs2
+MINUTES ?= 60
 
 python := scripts/isolate /usr/bin/python3
 
@@ -72,14 +74,21 @@ demo:
 	@$(python) -m demo --provider $(PROVIDER) --consumer $(CONSUMER)
 
 # Kernels are built before pytest starts, so that their progress is visible.
-check: kernels := uml-plain
-check-slow: kernels := uml-plain uml-debug
-check-release: kernels := uml-plain uml-debug uml-smp-debug x86-debug sid-debug
+check check-slow: kernels := uml-plain
+check-release: kernels := uml-plain uml-debug $(if $(filter-out machines,$(PART)),,uml-smp-debug)
+ifneq ($(filter packages debian,$(PART)),)
+check-release: kernels :=
+endif
 
 quick check check-slow check-release:
 	@scripts/deps $@
 	@$(foreach kernel,$(kernels),scripts/kernel-build $(kernel) >/dev/null &&) true
-	@tests/run --tier=$(@:check-%=%) -n $$(nproc) --dist=loadgroup $(PYTEST)
+	@tests/run --tier=$(@:check-%=%) -n $$(nproc) --dist=loadgroup $(PART:%=--part=%) \
+		$(SHARE:%=--share=%) $(PYTEST)
+
+soak:
+	@scripts/deps check-release
+	@tests/soak $(MINUTES) $(VARIANTS)
 
 conformance:
 	@scripts/deps check

@@ -1,16 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Tiers, seeds and totals for all tests; see Documentation/internals/testing.rst."""
 
-import argparse
 import collections
 import os
 import random
-import re
 import shlex
 
 import pytest
-
-pytest_plugins = ['resume']
 
 # Ordered by cost. A test belongs to the most expensive tier it is marked with.
 TIERS = ('quick', 'check', 'slow', 'release')
@@ -22,21 +18,16 @@ VARIANTS = {'provider', 'mode', 'kernel', 'seed', 'variant'}
 
 FIXED_SEED = 1
 
-Part = collections.namedtuple('Part', 'number total')
-
-
-def parse_part(text):
-    match = re.fullmatch(r'(\d+)/(\d+)', text)
-    if not match or not 1 <= int(match[1]) <= int(match[2]):
-        raise argparse.ArgumentTypeError(f'"{text}" is not K/N with K between 1 and N, such as 2/4')
-    return Part(int(match[1]), int(match[2]))
+# The parts of the release tier. A test that no marker puts into a part is in the first.
+PARTS = ('code', 'packages', 'cluster', 'machines', 'debian')
 
 
 def pytest_addoption(parser):
     parser.addoption('--tier', choices=TIERS,
                      help='run the tests of this tier (default: all selected)')
-    parser.addoption('--part', type=parse_part, metavar='K/N',
-                     help='divide the cluster tests into N parts, and run only part K')
+    parser.addoption('--part', choices=PARTS, help='run only the tests of this part')
+    parser.addoption('--share', metavar='K/N',
+                     help='divide the cluster tests into N shares, and run only share K')
     parser.addoption('--seed', type=int,
                      help='use this in place of a fresh seed (or set SEED)')
     parser.addoption('--variant', help='run cluster tests on another kernel or machine: '
@@ -66,10 +57,9 @@ def pytest_configure_node(node):
 
 
 def pytest_report_header(config):
-    lines = [f'fresh seed: {config.option.seed}']
-    if part := config.option.part:
-        lines.append(f'cluster tests: only part {part.number} of {part.total}')
-    return lines
+    return [f'fresh seed: {config.option.seed}',
+            *(f'only {name} {value}' for name in ('part', 'share')
+              if (value := config.getoption(name)))]
 
 
 def tier_of(item):
@@ -84,12 +74,15 @@ def name_without_variants(item):
     return ' '.join([item.parent.nodeid, item.originalname, *values])
 
 
+def part_of(item):
+    mark = item.get_closest_marker('part')
+    return mark.args[0] if mark else PARTS[0]
+
+
 def pytest_collection_modifyitems(config, items):
-    if config.option.tier:
-        wanted = SELECTED_BY[config.option.tier]
-        config.hook.pytest_deselected(
-            items=[item for item in items if tier_of(item) not in wanted])
-        items[:] = [item for item in items if tier_of(item) in wanted]
+    tiers = SELECTED_BY[config.option.tier or 'release']
+    items[:] = [item for item in items
+                if tier_of(item) in tiers and config.option.part in (None, part_of(item))]
     # Start the real-time tests first, because only a few workers run them. The many short
     # cluster tests come last, and keep all workers busy until the end.
     items.sort(key=lambda item: (not item.get_closest_marker('xdist_group'),
@@ -108,7 +101,6 @@ def pytest_runtest_makereport(item):
                     for name in ('provider', 'provider_source', 'provider_options')
                     if (value := item.config.getoption(name))]
         if rounds := os.environ.get('ROUNDS'):
-            # Include ROUNDS, because it determines which batches of a soak test exist.
             command.insert(0, f'ROUNDS={rounds}')
         report.sections.append(('to repeat this test', shlex.join(command)))
 

@@ -20,8 +20,6 @@ from lab.errors import LabError
 from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS, external_provider
 
-KERNEL_DLM = {'kernel_dlm': True}
-
 # The only real-time variant in which tests with portable=False also run.
 UML_SMP = 'uml-smp'
 
@@ -31,24 +29,15 @@ VARIANTS = {
     'realtime': {'mode': 'realtime'},
     'qemu': {'mode': 'qemu'},
     'smp': {'mode': 'qemu', 'cpus': 2},
-    'smp-debug': {'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
     'sid': {'mode': 'qemu', 'kernel': 'sid'},
     'trixie': {'mode': 'qemu', 'kernel': 'trixie'},
     'newest': {'mode': 'qemu', 'kernel': 'newest'},
     UML_SMP: {'mode': 'realtime', 'cpus': 2, 'kernel': 'uml-smp-debug'},
-    'kernel-dlm': KERNEL_DLM,
-    'debug-kernel-dlm': {**KERNEL_DLM, 'kernel': 'uml-debug'},
-    'smp-debug-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
-    'trixie-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
+    'kernel-dlm': {'kernel_dlm': True},
     'reverted': {},
 }
 # These variants exist only for tests that use the DLM.
 DLM_VARIANTS = ('trixie', 'newest', UML_SMP)
-# The variants of the release tier, keyed by the "portable" argument of the test's lab marker.
-RELEASE_VARIANTS = {
-    True: ('qemu', 'smp-debug', 'sid', 'trixie', 'kernel-dlm', 'smp-debug-kernel-dlm', 'reverted'),
-    False: ('debug', UML_SMP, 'kernel-dlm', 'debug-kernel-dlm', 'reverted'),
-}
 
 # Real-time tests fail if they lack CPU time. Each xdist group runs on a single worker, so the
 # number of groups limits how many of these tests run at once. There is one worker for each CPU.
@@ -62,19 +51,24 @@ BLOCKED_GLOCKS = "grep -s -B3 ' H: .* f:[^ ]*W' /sys/kernel/debug/gfs2/*/glocks"
 
 @dataclasses.dataclass(frozen=True)
 class Configuration:
-    """One combination of provider and variant for a test.
-
-    tier overrides the test's own tier for this configuration. It is None if there is no override.
-    """
+    """What one run of a test uses. variant is None for the test's own kernel and machine."""
 
     needs: Needs
     provider: str
     variant: str
-    tier: str
+
+
+def parse_share(text):
+    return [int(number) for number in text.split('/')]
 
 
 def pytest_configure(config):
     option = config.option
+    if option.variant not in (None, *VARIANTS):
+        raise pytest.UsageError(f'unknown variant "{option.variant}": use one of {list(VARIANTS)}')
+    if option.share and not (re.fullmatch(r'\d+/\d+', option.share) and
+                             1 <= parse_share(option.share)[0] <= parse_share(option.share)[1]):
+        raise pytest.UsageError(f'"{option.share}" is not K/N with K between 1 and N, such as 2/4')
     if option.provider_source:
         source = pathlib.Path(option.provider_source).resolve()
         if not (source / 'Kbuild').exists():
@@ -99,56 +93,63 @@ def merge_markers(node, name):
     return arguments
 
 
-def apply_variant(needs, variant, any_manager, fix):
+def apply_variant(needs, variant, portable, any_manager, fix):
     """Return the needs of a test in a variant, or None if the variant does not apply to it."""
-    changes = dict(VARIANTS[variant])
-    if variant == 'reverted':
-        changes['reverted'] = fix
-    if changes.get('kernel_dlm') and not (any_manager or needs.kernel_dlm):
-        return None
-    if variant in DLM_VARIANTS and not needs.dlm:
-        return None
-    if variant.startswith(('debug', 'realtime', 'uml')) and needs.mode == 'qemu':
-        return None
-    # A test with kernel="sid" needs a feature of the newest kernel, so never use an older kernel.
-    if needs.kernel == 'sid' and changes.get('kernel') == 'x86-debug' and needs.dlm:
-        changes['kernel'] = 'sid-debug'
-    elif needs.kernel == 'sid' and changes.get('kernel', 'sid') != 'sid':
-        return None
+    changes = VARIANTS[variant] | ({'reverted': fix} if variant == 'reverted' else {})
     changed = dataclasses.replace(needs, **changes)
-    # --variant=kernel-dlm also selects the tests that always use vcs_dlm.
-    return None if changed == needs and variant != 'kernel-dlm' else changed
+    if (changed == needs or (variant == 'kernel-dlm' and not any_manager) or
+            (variant in DLM_VARIANTS and not needs.dlm) or
+            (changed.mode != needs.mode and not portable and variant != UML_SMP) or
+            (variant in ('debug', 'realtime', UML_SMP) and needs.mode == 'qemu') or
+            (needs.kernel and changed.kernel != needs.kernel)):
+        return None
+    return changed
 
 
 def configurations(node):
-    """Yield (ID, Configuration) for each provider and variant of a test."""
+    """Return {ID: Configuration} of a test. The first is its default.
+
+    Providers and variants hardly interact, so only the first provider runs in the variants.
+    """
     arguments = merge_markers(node, 'lab')
-    providers = arguments.pop('providers', list(PROVIDERS)) or [None]
-    portable = arguments.pop('portable', True)
-    fix = arguments.pop('fix', None)
-    any_manager = arguments.pop('any_manager', False)
+    first, *others = arguments.pop('providers', list(PROVIDERS)) or [None]
+    limits = [arguments.pop('portable', True), arguments.pop('any_manager', False),
+              arguments.pop('fix', None)]
     needs = Needs(**arguments)
-    tiers = {name: tier for tier, names in merge_markers(node, 'also').items() for name in names}
-    for provider in providers:
-        released = []
-        for variant in None, *VARIANTS:
-            name = '-'.join(filter(None, (provider, variant))) or 'default'
-            changed = apply_variant(needs, variant, any_manager, fix) if variant else needs
-            if not changed or (changed.mode != needs.mode and not portable and variant != UML_SMP):
-                continue
-            if name in tiers:
-                tier = tiers.pop(name)
-            elif variant:
-                release = variant in RELEASE_VARIANTS[portable] and changed not in released
-                tier = 'release' if release else 'on request'
-            else:
-                tier = None if provider == providers[0] else 'release'
-            if tier != 'on request':
-                released.append(changed)
-            yield name, Configuration(changed, provider, variant, tier)
-    if tiers:
-        raise ValueError(f'{node.nodeid}: unknown configurations in the "also" marker: '
-                         f'{list(tiers)}')
+    return ({provider or 'default': Configuration(needs, provider, None)
+             for provider in (first, *others)} |
+            {variant: Configuration(changed, first, variant) for variant in VARIANTS
+             if (changed := apply_variant(needs, variant, *limits))})
+
+
+def select_by_tier(node, available, tier):
+    """Return {ID: its tier, or None for the tier of the test} of what the tiers run."""
+    default = next(iter(available))
+    # Lockdep and KASAN cost little in virtual time, so the release tier runs each case with them.
+    if tier == 'release' and 'debug' in available and available[default].needs.mode == 'virtual':
+        default = 'debug'
+    also = {name: tier for tier, names in merge_markers(node, 'also').items() for name in names}
+    if unknown := also.keys() - available.keys():
+        raise ValueError(f'{node.nodeid}: "also" names {unknown}, not one of {list(available)}')
+    return also | {default: None} | ({'reverted': 'release'} if 'reverted' in available else {})
+
+
+def select(node, available, config):
+    """Like select_by_tier(), but for the command line."""
+    option = config.option
+    named = {name: None for name in available for argument in config.args
+             if re.search(rf'::{node.name}\[(.*-)?{name}(-.*)?]$', argument)}
+    if option.variant or option.provider:
+        return {name: None for name, configuration in available.items()
+                if configuration.variant == option.variant and
+                option.provider in (None, configuration.provider)}
+    if option.tier:
+        return select_by_tier(node, available, option.tier)
+    return {next(iter(available)): None} | named
+
+
+def part_for(needs):
+    return 'debian' if needs.debian else 'cluster' if needs.mode == 'virtual' else 'machines'
 
 
 # Without tryfirst, the order of the parameters in a test ID would depend on when pytest loads this
@@ -157,46 +158,31 @@ def configurations(node):
 def pytest_generate_tests(metafunc):
     if 'lab' not in metafunc.fixturenames:
         return
+    available = configurations(metafunc.definition)
     parameters = []
-    for name, configuration in configurations(metafunc.definition):
-        marks = []
-        if configuration.tier in ('check', 'slow', 'release'):
-            marks.append(getattr(pytest.mark, configuration.tier))
-        if configuration.needs.reverted:
+    for name, tier in select(metafunc.definition, available, metafunc.config).items():
+        needs = available[name].needs
+        marks = [pytest.mark.part(part_for(needs)), *([getattr(pytest.mark, tier)] if tier else [])]
+        if needs.reverted:
             marks.append(pytest.mark.xfail(reason='the fix is reverted', strict=True,
                                            raises=(AssertionError, LabError)))
-        if configuration.needs.mode != 'virtual':
+        if needs.mode != 'virtual':
             marks.append(pytest.mark.xdist_group(next(realtime_groups)))
-        parameters.append(pytest.param(configuration, id=name, marks=marks))
-    metafunc.parametrize('variant', parameters)
+        parameters.append(pytest.param(available[name], id=name, marks=marks))
+    # pytest would report a test without parameters as skipped.
+    metafunc.parametrize('variant', parameters or [None])
 
 
-def is_in_part(item, part):
-    """Hash the test's name, so that adding or selecting other tests does not change its part."""
-    return zlib.crc32(item.name.encode()) % part.total == part.number - 1
-
-
-def is_selected_by_command_line(item, config):
-    """Return whether the command line selects this test's part, provider and variant.
-
-    Unless a tier is selected, a variant runs only with --variant or if its test ID is given.
-    """
-    variant = item.callspec.params.get('variant') if hasattr(item, 'callspec') else None
-    if not isinstance(variant, Configuration):
+def is_selected(item, share):
+    if 'lab' not in item.fixturenames:
         return True
-    if config.option.part and not is_in_part(item, config.option.part):
-        return False
-    if config.option.provider not in (None, variant.provider):
-        return False
-    if config.option.variant:
-        return variant.variant == config.option.variant
-    if config.option.tier:
-        return variant.tier != 'on request'
-    return not variant.variant or any(item.name in argument for argument in config.args)
+    # Hash the name, so that adding or selecting other tests does not change a test's share.
+    number, total = parse_share(share or '1/1')
+    return item.callspec.params['variant'] and zlib.crc32(item.name.encode()) % total == number - 1
 
 
 def pytest_collection_modifyitems(config, items):
-    items[:] = [item for item in items if is_selected_by_command_line(item, config)]
+    items[:] = [item for item in items if is_selected(item, config.option.share)]
 
 
 def log_directory(kind, name):

@@ -9,7 +9,7 @@ from demo import failover
 
 
 @pytest.mark.lab(**failover.Gfs2Demo.NEEDS)
-@pytest.mark.also(slow=['cman-qemu'])
+@pytest.mark.also(slow=['qemu'])
 def test_gfs2_demo_loses_no_synced_write(lab, capsys):
     failover.Gfs2Demo(lab).run()
     output = capsys.readouterr().out

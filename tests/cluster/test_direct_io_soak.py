@@ -198,7 +198,7 @@ def test_three_failures_cause_no_stale_read(lab):
 
 
 @pytest.mark.release
-@pytest.mark.also(release=['cman-trixie', 'cman-newest'])
+@pytest.mark.also(release=['trixie', 'newest'])
 @pytest.mark.parametrize('batch', range(0, ROUNDS, BATCH))
 def test_soak_causes_no_stale_read_and_loses_no_write(lab, batch):
     """Run ROUNDS node failures, with a new filesystem for each batch."""

@@ -27,7 +27,7 @@ def offsets_written_after_mark(lab, nodeid, mark):
             if record.type == nbdlog.WRITE and record.guest == nodeid and record.seq > start]
 
 
-@pytest.mark.also(check=['userbridge'], slow=['cman-smp', 'cman-debug', 'cman-sid'])
+@pytest.mark.also(check=['userbridge'], release=['smp', 'sid'])
 def test_failed_node_is_recovered_and_rejoins(lab):
     cluster = Cluster(lab).start()
 
@@ -46,6 +46,7 @@ def test_failed_node_is_recovered_and_rejoins(lab):
     assert verdict.recovered == [(3, 1)], verdict.report()
 
 
+@pytest.mark.also(release=['userbridge'])
 def test_stalled_node_stops_writing_when_it_resumes(lab):
     """The node is evicted while it is stalled, and resumes before it is fenced."""
     cluster = Cluster(lab).start()
@@ -139,6 +140,7 @@ def test_quickly_rebooted_node_is_not_fenced_if_reboot_fences_is_set(lab):
     assert verdict.recovered == [(3, recoverer)], verdict.report()
 
 
+@pytest.mark.also(release=['userbridge'])
 def test_each_journal_is_replayed_once_after_a_total_power_failure(lab):
     cluster = Cluster(lab).start()
     uuid = cluster[1].sysfs('uuid')
@@ -336,8 +338,8 @@ def test_soak_minigfs_stays_consistent_through_random_node_failures(lab):
                               for number in range(int(os.environ.get('ROUNDS') or 20))])
 
 
+@pytest.mark.also(release=['userbridge', 'kernel-dlm', 'smp', 'uml-smp', 'trixie', 'newest'])
 @pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
-@pytest.mark.also(slow=['cman-smp', 'cman-debug'])
 def test_gfs2_keeps_synced_writes_of_a_failed_node(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()

@@ -139,6 +139,7 @@ def test_broken_fence_agent_never_completes_a_fence(lab):
     cluster.finish()
 
 
+@pytest.mark.also(release=['userbridge'])
 @pytest.mark.lab(hosts=5)
 def test_fence_is_taken_over_when_the_fencing_node_fails(lab):
     cluster = Cluster(lab).start(rate=10)
@@ -208,6 +209,7 @@ def test_hung_agent_does_not_fence_a_node_that_rejoined_after_fence_confirm(lab)
     cluster.finish()
 
 
+@pytest.mark.also(release=['userbridge'])
 def test_lost_majority_requires_fencing_a_node_that_left_earlier(lab):
     # With wait_for_all, corosync would wait for node 3 after node 1 restarts.
     cluster = Cluster(lab, wait_for_all=False).start()

@@ -116,6 +116,7 @@ def test_direct_synchronous_write_commits_its_blocks_on_a_disk_with_fua(lab):
     assert filesystem.verify_synced_writes(1) == 16
 
 
+@pytest.mark.also(release=['uml-smp'])
 @pytest.mark.lab(fix='fsync-even-if-the-inode-is-clean')
 def test_fsync_commits_a_write_that_background_writeback_has_started(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
@@ -162,6 +163,7 @@ def check_concurrent_appends(lab, flags):
     filesystem.finish(fsck=True)
 
 
+@pytest.mark.also(release=['uml-smp', 'trixie'])
 @pytest.mark.lab(fix='O_APPEND', portable=True)
 def test_concurrent_appends_overwrite_nothing(lab):
     check_concurrent_appends(lab, 'append')

@@ -156,6 +156,7 @@ def received_messages(member, since):
     return {int(number): text for number, text in messages.items()}
 
 
+@pytest.mark.also(release=['userbridge'])
 def test_members_receive_messages_in_the_same_order_across_recoveries(lab):
     """A joining member receives the message count, so that it numbers later messages correctly."""
     count = 200
@@ -231,6 +232,7 @@ def start_blocked_recovery(cluster, manual):
     return members, since
 
 
+@pytest.mark.also(release=['userbridge'])
 def test_member_that_blocks_a_recovery_is_fenced(lab):
     """The member that blocks the recovery is partitioned in round 1, and times out in round 2."""
     cluster = Cluster(lab, options='callback_timeout=6,timeout_policy=fence').start()

@@ -434,7 +434,7 @@ def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
 
 
 @pytest.mark.release
-@pytest.mark.also(release=['cman-trixie-kernel-dlm'])
+@pytest.mark.also(release=['trixie'])
 def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
     """In kernels newer than 6.1, an unpatched DLM waits for the pending connect() to time out."""
     cluster = Cluster(lab)
@@ -451,6 +451,7 @@ def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
 
 # POSIX locks
 
+@pytest.mark.also(release=['uml-smp', 'trixie'])
 def test_posix_locks_work_across_mounts_and_failures(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 3)

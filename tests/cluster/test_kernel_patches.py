@@ -439,6 +439,7 @@ def test_recovery_waits_if_no_dlmd_can_replay_a_journal_that_gfs2_lost_track_of(
 
 
 @with_vcs_dlmd
+@pytest.mark.release
 @with_kasan
 @pytest.mark.lab(fix='during-an-unmount')
 def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):

@@ -14,7 +14,7 @@ from lab import agent, nbdlog
 from lab.errors import CheckFailed, TimedOut
 from lab.loop import Loop
 
-pytestmark = [pytest.mark.lab(providers=[]), pytest.mark.also(slow=['realtime'])]
+pytestmark = [pytest.mark.lab(providers=[]), pytest.mark.also(release=['realtime'])]
 
 # Exit status of "timeout": that of busybox, or that of coreutils.
 TIMED_OUT = (143, 124)
@@ -83,7 +83,7 @@ def test_injected_network_faults_take_effect(lab):
     assert passed + dropped >= 400 and 50 < dropped < 150
 
 
-@pytest.mark.also(slow=['realtime', 'qemu'])
+@pytest.mark.also(release=['realtime', 'qemu'])
 def test_disk_is_shared_and_logged(lab):
     one, two, three = lab.hosts.values()
     write_block(one, 0, 'first').result()

@@ -22,6 +22,7 @@ def test_clean_startup_and_shutdown_replay_no_journal(lab):
     assert not verdict.recovered, verdict.report()
 
 
+@pytest.mark.also(release=['userbridge'])
 def test_clean_leave_requires_an_unmount_and_causes_no_fence(lab):
     cluster = Cluster(lab).start()
 
@@ -46,6 +47,7 @@ def test_clean_leave_requires_an_unmount_and_causes_no_fence(lab):
     assert not verdict.recovered, verdict.report()
 
 
+@pytest.mark.also(release=['userbridge'])
 def test_forced_leave_while_mounted_is_fenced(lab):
     """The first fence method always fails, so the second one is used."""
     cluster = Cluster(lab, options='fence=template+upcall').start()

@@ -52,7 +52,7 @@ def test_suite(suite, tally, kunit_plain):
     check_suite(suite, tally, *kunit_plain)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize('suite', SUITES)
 def test_suite_on_debug_kernel(suite, tally, kunit_debug):
     """Run the suite with lockdep, KASAN and kmemleak."""

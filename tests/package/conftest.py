@@ -10,6 +10,10 @@ import support
 from package.overlay import MOUNT_OVERLAY, Overlay
 
 
+def pytest_itemcollected(item):
+    item.add_marker(pytest.mark.part('packages'))
+
+
 @pytest.fixture
 def machine(tmp_path):
     if os.geteuid():

@@ -135,10 +135,6 @@ class SelfBuiltKernel(Kernel):
         for name in MODULE_LISTS:
             shutil.copy(self.tree / name, directory)
 
-    def debian_image(self, upgrades):
-        """Reuse the stock kernel's image. guest/init adds this kernel's modules at boot."""
-        return get('stock').debian_image(upgrades)
-
 
 class DebianKernel(Kernel):
     """A kernel from a Debian package.

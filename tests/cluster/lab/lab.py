@@ -20,15 +20,12 @@ from .events import EventLog
 from .loop import Loop
 from .network import Network
 from .power import PowerSwitch
-from .qemu import QemuHost, has_kvm
+from .qemu import QemuHost
 from .uml import UmlHost
 
 FIRST_POLL_SECONDS, MAX_POLL_SECONDS = 0.02, 1
 DEBUG_MEMORY_FACTOR = 3
 DEBUG_PATIENCE = 3
-# The factor by which the clocks of an emulated debug kernel are slowed down. At full speed, timer
-# ticks and heartbeats would leave no CPU time for the DLM.
-DEBUG_SLOWDOWN = 10
 
 
 @dataclasses.dataclass(frozen=True)
@@ -124,9 +121,7 @@ class Lab:
         needs, virtual = self.needs, self.mode == 'virtual'
         stack.enter_context(process.single_cpu() if virtual else process.raised_priority())
         self.directory = stack.enter_context(rundir.create())
-        overloaded = self.mode == 'qemu' and self.kernel.debug and needs.dlm and not has_kvm()
-        self.loop = closing(Loop(DEBUG_PATIENCE if self.kernel.debug and not virtual else 1,
-                                 DEBUG_SLOWDOWN if overloaded else 1))
+        self.loop = closing(Loop(DEBUG_PATIENCE if self.kernel.debug and not virtual else 1))
         self.events = closing(EventLog(self.loop, self.directory / 'events'))
         self.network = closing(Network(self))
         self.loop.virtual_clock = self.network if virtual else None

@@ -29,14 +29,10 @@ class Task(greenlet.greenlet):
 
 
 class Loop:
-    """The event loop. All timeouts are multiplied by `patience`, to allow for slow kernels.
+    """The event loop. All timeouts are multiplied by `patience`, to allow for slow kernels."""
 
-    Without a virtual clock, slowdown is the number of real seconds per second of lab time.
-    """
-
-    def __init__(self, patience=1, slowdown=1):
+    def __init__(self, patience=1):
         self.patience = patience
-        self.slowdown = slowdown
         self.selector = selectors.EpollSelector()
         self.virtual_clock = None
         self._root = greenlet.getcurrent()
@@ -46,7 +42,7 @@ class Loop:
 
     def now(self):
         """Return the lab's time in seconds."""
-        return self.virtual_clock.now() if self.virtual_clock else time.monotonic() / self.slowdown
+        return self.virtual_clock.now() if self.virtual_clock else time.monotonic()
 
     def watch(self, file, callback):
         """Call callback() whenever the file is readable. The callback must not wait."""
@@ -130,7 +126,7 @@ class Loop:
             self.virtual_clock.run_until(deadline)
             ready = self.selector.select(0)
         else:
-            ready = self.selector.select((deadline - self.now()) * self.slowdown)
+            ready = self.selector.select(deadline - self.now())
         for key, _ in ready:
             if self.selector.get_map().get(key.fd) is key:
                 key.data()

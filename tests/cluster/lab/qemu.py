@@ -45,20 +45,14 @@ def has_kvm():
 
 
 @functools.cache
-def accelerator_arguments(slowdown=1):
-    """Return (QEMU's arguments, the kernel's arguments).
-
-    Under emulation, slowdown multiplies the TSC frequency that is reported to the kernel. The
-    kernel derives all its clocks from the TSC, so the clocks run slower by that factor.
-    """
+def accelerator_arguments():
+    """Return (QEMU's arguments, the kernel's arguments)."""
     if has_kvm():
         return ['-accel', 'kvm', '-cpu', 'host'], []
     # Disable erms and fsrm, or programs would copy with "rep movsb", which is emulated bytewise.
     # Disable cx16, because QEMU 7.2 can corrupt EFLAGS in the slab allocator's "cmpxchg16b".
     return (['-accel', 'tcg,thread=multi', '-cpu', 'max,-erms,-fsrm,-cx16'],
-            ['tsc=reliable', f'tsc_early_khz={int(_tsc_khz()) * slowdown}',
-             # See tests/kernels/i6300esb-slowdown.patch.
-             *([f'i6300esb.slowdown={slowdown}'] if slowdown > 1 else [])])
+            ['tsc=reliable', f'tsc_early_khz={int(_tsc_khz())}'])
 
 
 def _tsc_khz():
@@ -134,7 +128,7 @@ class QemuHost(Host):
     def _machine_arguments(self):
         """Return the QEMU arguments that must be the same when a template is saved and restored."""
         lab = self.lab
-        cpu, clock = accelerator_arguments(lab.loop.slowdown)
+        cpu, clock = accelerator_arguments()
         # Use q35 for a VM generation ID, because microvm's ACPI tables have none.
         machine = (['q35', '-device', 'vmgenid,guid=auto'] if lab.needs.vmgenid else
                    ['microvm,rtc=on,acpi=on,pcie=on'])
