@@ -12,6 +12,7 @@
  *   lab -> agent   run ID LEN            a script for /bin/sh
  *                  put ID MODE LEN PATH  write a file
  *                  get ID PATTERN        read files, which must not block
+ *                  list ID PATTERN       the paths that match, one on each line
  *                  seed ID LEN           reseed the random number generator
  *                  kill ID SIGNAL        signal the process group of a script
  *                  now ID                exits at once, to sample the clock
@@ -149,6 +150,21 @@ static char *read_body(size_t len)
 	return body;
 }
 
+/* Starting a shell costs more than most commands do. Returns if the script needs a shell. */
+static void exec_simple_command(const char *script)
+{
+	char *words[64], *rest;
+	size_t count = 0;
+
+	if (strpbrk(script, "\t\n!\"#$&'()*;<>?[\\`{|~"))
+		return;
+	rest = strdup(script + (strncmp(script, "exec ", 5) ? 0 : 5));
+	while (count < 64 && (words[count] = strtok_r(rest, " ", &rest)))
+		count++;
+	if (count && count < 64)
+		execvp(words[0], words);
+}
+
 static void exec_script(int output, const char *script)
 {
 	struct sched_param normal = { .sched_priority = 0 };
@@ -161,6 +177,7 @@ static void exec_script(int output, const char *script)
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 	dup2(output, STDOUT_FILENO);
 	dup2(output, STDERR_FILENO);
+	exec_simple_command(script);
 	execl("/bin/sh", "sh", "-c", script, NULL);
 	err(127, "/bin/sh");
 }
@@ -220,6 +237,17 @@ static bool send_file_contents(unsigned long id, const char *pattern)
 	return !len;
 }
 
+static void send_matching_paths(unsigned long id, const char *pattern)
+{
+	glob_t found;
+
+	if (glob(pattern, 0, NULL, &found))
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		send_chunk("out", id, snprintf(chunk, sizeof(chunk), "%s\n", found.gl_pathv[i]));
+	globfree(&found);
+}
+
 /*
  * Without a reseed, hosts that are restored from the same snapshot would generate identical random
  * numbers for a minute.
@@ -259,6 +287,9 @@ static void read_and_run_command(void)
 		send_header("exit", id, !put_file(path, arg, read_body(len), len));
 	} else if (sscanf(line, "get %lu %399s", &id, path) == 2) {
 		send_header("exit", id, !send_file_contents(id, path));
+	} else if (sscanf(line, "list %lu %399s", &id, path) == 2) {
+		send_matching_paths(id, path);
+		send_header("exit", id, 0);
 	} else if (sscanf(line, "seed %lu %zu", &id, &len) == 2) {
 		send_header("exit", id, !reseed_random(read_body(len), len));
 	} else if (sscanf(line, "reply %u %zu", &arg, &len) == 2) {

@@ -169,6 +169,10 @@ class Host:
         job.result()
         return bytes(job.output)
 
+    def glob(self, pattern):
+        """Return the paths that match a pattern. Like read(), this starts no process."""
+        return self.agent.submit('list', pattern).result().splitlines()
+
     def put(self, path, data, mode=0o644):
         """Write a file; data is text or bytes."""
         data = data.encode() if isinstance(data, str) else data

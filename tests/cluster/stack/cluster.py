@@ -133,7 +133,7 @@ class Cluster:
         """Wait until the nodes in "on" (default: members) report exactly these members."""
         members = sorted(members)
         for node in self.select(on or members):
-            self.lab.poll(lambda node=node: node.members() == members, timeout,
+            self.lab.poll(lambda node=node: node.poll_members() == members, timeout,
                           f'node {node.nodeid} to see the members {members}')
 
     def wait_fenced(self, nodeid, since, timeout=60):

@@ -58,6 +58,8 @@ class CorosyncNode(UserbridgeNode):
         views = self.views(self._joined_at)
         return views[-1][1] if views else []
 
+    poll_members = members
+
     def start_dlm_controld(self, protocol='tcp'):
         gfs2.load_modules(self.host)
         self.host.run(DLM_DIRECTORIES)

@@ -131,6 +131,11 @@ class Node:
     def members(self):
         return [entry['nodeid'] for entry in self.view()]
 
+    def poll_members(self):
+        """Like members(), but from sysfs, which needs no process and is updated a moment later."""
+        paths = self.host.glob(f'/sys/cluster/{self.cluster.name}/nodes/*')
+        return sorted(int(path.rpartition('/')[2]) for path in paths)
+
     def sysfs(self, name):
         return self.host.read(f'/sys/cluster/{self.cluster.name}/{name}').strip()
 
