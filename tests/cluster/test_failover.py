@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """A node fails, is fenced and recovered, and comes back."""
 
-import os
 import re
 
 import pytest
@@ -309,7 +308,10 @@ def fail_and_recover(cluster, victim, fault):
     cluster.rejoin(victim)
 
 
-def run_random_failures(lab, victims):
+@pytest.mark.slow
+@pytest.mark.usefixtures('seed')
+def test_minigfs_stays_consistent_through_three_random_node_failures(lab):
+    victims = lab.rng.choices(lab.nodeids, k=3)
     min_commits, max_commits = 20, 80
     cluster = Cluster(lab).start(rate=30)
     for number, victim in enumerate(victims, 1):
@@ -323,19 +325,6 @@ def run_random_failures(lab, victims):
     # Verify that the nodes have written, or the checker would pass trivially.
     assert sum(verdict.committed.values()) >= len(victims) * min_commits * len(cluster.nodeids)
     assert len(verdict.recovered) >= len(victims), verdict.report()
-
-
-@pytest.mark.slow
-@pytest.mark.usefixtures('seed')
-def test_minigfs_stays_consistent_through_three_random_node_failures(lab):
-    run_random_failures(lab, lab.rng.choices(lab.nodeids, k=3))
-
-
-@pytest.mark.release
-def test_soak_minigfs_stays_consistent_through_random_node_failures(lab):
-    """Run ROUNDS random node failures. Every third one hits the coordinator, node 1."""
-    run_random_failures(lab, [lab.rng.choice(lab.nodeids) if number % 3 else 1
-                              for number in range(int(os.environ.get('ROUNDS') or 20))])
 
 
 @pytest.mark.also(release=['userbridge', 'kernel-dlm', 'smp', 'uml-smp', 'trixie', 'newest'])

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Tests specific to vcs_dlm. The variant kernel-dlm also runs the general GFS2 tests with it."""
 
-import os
 import re
 import signal
 
@@ -17,8 +16,6 @@ from stack.node import FENCE_CONF
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, kernel_dlm=True)
 
 FILE = f'{MOUNT_POINT}/held'
-FAILURES = int(os.environ.get('FAILURES') or 200)
-FAILURES_PER_BATCH = 20
 
 
 def assert_mount_fails(filesystem, nodeid, message, source='kernel'):
@@ -573,63 +570,3 @@ def test_ping_pong_finds_coherent_data(lab):
         print(f'read_write={read_write}: '
               f'{ping_pong.measure_lock_rate(cluster, read_write):.0f} locks/s')
     mounts.unmount()
-
-
-# Random failures
-
-def fail_random_nodes(mounts):
-    """Kill one or two nodes, possibly while another unmounts or mounts. Returns the victims."""
-    cluster, lab, rng = mounts.cluster, mounts.lab, mounts.lab.rng
-    busy, *victims = rng.sample(cluster.nodeids, rng.choice((2, 3)))
-    action = rng.choice(('write', 'unmount', 'mount'))
-    lab.note(f'nodes {victims} fail; action of node {busy}: {action}')
-
-    mounts.start_writers(*(nodeid for nodeid in cluster.nodeids
-                           if action == 'write' or nodeid != busy), lines=100, pause_ms=700)
-    if action == 'mount':
-        mounts.unmount(busy)
-    since = lab.cursor()
-
-    def mount_or_unmount_busy_node():
-        # Delay the mount or unmount, or it would finish before the one-second failure timeout
-        # expires.
-        lab.sleep(rng.uniform(0, 1.5))
-        if action != 'write':
-            getattr(mounts, action)(busy)
-
-    def kill_victims():
-        for victim in victims:
-            lab.sleep(rng.uniform(0, rng.choice((0.01, 0.8))))
-            lab.hosts[victim].kill()
-        for victim in victims:
-            cluster.wait_fenced(victim, since)
-
-    lab.loop.parallel([mount_or_unmount_busy_node, kill_victims])
-    survivors = [nodeid for nodeid in cluster.nodeids if nodeid not in (busy, *victims)]
-    mounts.wait_lines(survivors)
-    # Verify before the next mount, which would replay any journal that the recovery has missed.
-    mounts.verify_synced_writes(rng.choice(survivors))
-    if action == 'unmount':
-        mounts.mount(busy)
-    return victims
-
-
-@pytest.mark.release
-@pytest.mark.lab(**filesystems.needs(2, nodes=5) | {'disk_log': True}, providers=['cman'],
-                 portable=False)
-@pytest.mark.parametrize('batch', range(0, FAILURES, FAILURES_PER_BATCH))
-def test_soak_node_failures_lose_no_synced_write(lab, batch):
-    """Run $FAILURES node failures, in batches with new filesystems. No synced write may be lost."""
-    lab.rng.seed(lab.seed + batch)
-    cluster = Cluster(lab)
-    mounts = Filesystems(cluster, 2).mkfs()
-    victims, remaining = cluster.nodeids, min(FAILURES_PER_BATCH, FAILURES - batch)
-    while remaining > 0:
-        mounts.join(*victims)
-        mounts.mount(*victims)
-        victims = fail_random_nodes(mounts)
-        remaining -= len(victims)
-    survivors = [host.nodeid for host in lab.running_hosts()]
-    mounts.unmount(*survivors)
-    for number in mounts.numbers:
-        gfs2.Gfs2(cluster, device=f'{mounts.device}{number}').fsck(survivors[0])

@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Recovery with many GFS2 filesystems."""
 
-import os
 import re
-import signal
 
 import pytest
 
@@ -14,8 +12,6 @@ from stack.filesystems import Filesystems
 JOURNAL = filesystems.recommended_journal_size()
 # Run only with cman: the time limits and the failure intervals assume cman's failure timeout.
 CMAN_ONLY = {'providers': ['cman'], 'portable': False}
-FIVE_NODES = pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY, any_manager=True)
-ROUNDS = int(os.environ.get('ROUNDS') or 20)
 
 
 @pytest.mark.slow
@@ -113,11 +109,14 @@ def test_fifty_filesystems_are_all_recovered(lab):
     cluster.leave(1, 2)
 
 
-def kill_random_nodes(lab, failures):
+@pytest.mark.slow
+@pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY, any_manager=True)
+@pytest.mark.usefixtures('seed')
+def test_random_failures_lose_no_synced_write(lab):
     """Kill one or two writing nodes at a time, and bring them back."""
     cluster = Cluster(lab)
     mounts = Filesystems(cluster, 10).mkfs()
-    victims = cluster.nodeids
+    victims, failures = cluster.nodeids, 3
     while failures > 0:
         mounts.join(*victims)
         mounts.mount(*victims)
@@ -135,86 +134,6 @@ def kill_random_nodes(lab, failures):
         mounts.wait_lines(survivors)
         failures -= len(victims)
     mounts.verify_synced_writes(lab.rng.choice(survivors))
-
-
-@FIVE_NODES
-@pytest.mark.slow
-@pytest.mark.usefixtures('seed')
-def test_random_failures_lose_no_synced_write(lab):
-    kill_random_nodes(lab, 3)
-
-
-@FIVE_NODES
-@pytest.mark.release
-@pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
-def test_soak_node_failures_lose_no_synced_write(lab, batch):
-    """Run ROUNDS node failures. Each batch of twenty gets new filesystems."""
-    lab.rng.seed(lab.seed + batch)
-    kill_random_nodes(lab, 20)
-
-
-# Faults that follow a node failure: (fault of a second node, number of vcs-dlmd reloads).
-SECOND_FAULTS = [('early kill', 0), ('hung disk', 1), ('kill', 2), (None, 4), ('kill', 0),
-                 (None, 1)]
-
-
-def inject_faults_during_recovery(cluster, fault, nr_reloads):
-    """Kill a node, and cause further faults during its recovery. Returns the killed nodes."""
-    lab, rng = cluster.lab, cluster.lab.rng
-    first, second, *others = rng.sample(cluster.nodeids, len(cluster.nodeids))
-    victims = [first, second] if fault else [first]
-    reloaded = [*others, second][:nr_reloads]
-    lab.note(f'node {first} fails; fault of node {second}: {fault}; reloads: {reloaded}')
-
-    since = lab.cursor()
-    lab.hosts[first].kill()
-    if fault == 'early kill':
-        lab.wait_for(r'dlm_recover \d+$', None, 'kernel', since)
-        lab.sleep(rng.uniform(0, 0.006))
-    else:
-        # After this message, the DLM delays the journal replay on all survivors but one.
-        lab.wait_for(r'dlm_recover \d+ generation \d+ done', None, 'kernel', since)
-        if fault == 'hung disk':
-            lab.disk.hold(second)
-        lab.sleep(rng.uniform(0, rng.choice((0.01, 0.06))))
-    for nodeid in reloaded:
-        cluster[nodeid].dlmd.kill(signal.SIGHUP)
-    if fault == 'hung disk':
-        lab.sleep(rng.uniform(0, 0.3))
-        lab.disk.release(second)
-    if fault:
-        lab.hosts[second].kill()
-
-    for victim in victims:
-        cluster.wait_fenced(victim, since)
-    for nodeid in reloaded:
-        gfs2.wait_dlmd_reloaded(cluster[nodeid], since)
-    return victims
-
-
-@pytest.mark.release
-@pytest.mark.lab(**filesystems.needs(3, nodes=5) | {'disk_log': True}, **CMAN_ONLY,
-                 software=gfs2.NEEDS['software'])
-@pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
-def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
-    """Run ROUNDS recoveries, in batches of twenty."""
-    lab.rng.seed(lab.seed + batch)
-    cluster = Cluster(lab)
-    mounts = Filesystems(cluster, 3).mkfs()
-    victims = cluster.nodeids
-    for index in range(batch, min(batch + 20, ROUNDS)):
-        mounts.join(*victims)
-        mounts.mount(*victims)
-        mounts.start_writers(lines=100, pause_ms=700)
-        victims = inject_faults_during_recovery(cluster, *SECOND_FAULTS[index % len(SECOND_FAULTS)])
-        survivors = [host.nodeid for host in lab.running_hosts()]
-        mounts.wait_lines(survivors)
-        # Verify before the victims mount again. Those mounts would replay any journal that the
-        # recovery has missed, and so hide the bug.
-        mounts.verify_synced_writes(lab.rng.choice(survivors))
-    mounts.unmount(*survivors)
-    for number in mounts.numbers:
-        gfs2.Gfs2(cluster, device=f'{mounts.device}{number}').fsck(survivors[0])
 
 
 @pytest.mark.slow

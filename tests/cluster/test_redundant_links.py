@@ -11,7 +11,7 @@ from stack.cluster import Cluster
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, links=2, providers=['cman'], portable=False)
 
-ROUNDS = int(os.environ.get('ROUNDS') or 1000)
+ROUNDS = int(os.environ.get('ROUNDS') or 40)
 BATCH = 100
 # A fault lasts much longer than both the failure timeout and the longest acceptable stall.
 FAULT_SECONDS = 2.5

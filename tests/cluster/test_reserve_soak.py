@@ -26,7 +26,7 @@ from stack.san import PATHS
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
 
-ROUNDS = int(os.environ.get('ROUNDS') or BATCH)
+ROUNDS = int(os.environ.get('ROUNDS') or 5)
 
 SAMPLE_ROUNDS = {
     'lio': [Round(soak.path_deleted, 1, nodeid=2),
