@@ -16,7 +16,7 @@ libvcs_libs := $(shell pkg-config --libs libnl-genl-3.0)
 simple := $(filter-out agent,$(patsubst guest/%.c,%,$(wildcard guest/*.c)))
 with_libvcs := $(addprefix $(out)/guest/,nltest bridgetest member scripted)
 programs := $(addprefix $(out)/,agent switch tsckhz nbdlog.so uml_preload.so corosync_preload.so) \
-	$(addprefix $(out)/,hardware_watchdog.so slow_clock.so stop_pathd.so) \
+	$(addprefix $(out)/,hardware_watchdog.so stop_pathd.so) \
 	$(simple:%=$(out)/guest/%) $(with_libvcs)
 
 all: $(programs) $(out)/counter.img
@@ -35,8 +35,6 @@ $(out)/hardware_watchdog.so: guest/preload/hardware_watchdog.c
 $(out)/hardware_watchdog.so: FLAGS := -fPIC -shared
 $(out)/stop_pathd.so: guest/preload/stop_pathd.c
 $(out)/stop_pathd.so: FLAGS := -fPIC -shared
-$(out)/slow_clock.so: guest/preload/slow_clock.c
-$(out)/slow_clock.so: FLAGS := -fPIC -shared
 
 $(simple:%=$(out)/guest/%): $(out)/guest/%: guest/%.c
 # badpackets uses the project's packet decoder and an independent cipher library.
