@@ -311,8 +311,9 @@ static void fill_next_view(struct vcs_view_update *update)
 	*update = (struct vcs_view_update) {
 		.uuid = fake.uuid,
 		.generation = fake.generation + 1,
-		.expected_votes = FAKE_MEMBERS,
-		.quorum = 1,
+		.expected_votes = fake.expected_votes ?: FAKE_MEMBERS,
+		.quorum = fake.expected_votes / 2 + 1,
+		.tie_breaker = fake.tie_breaker,
 		.members = fake.members,
 		.departed = fake.departed,
 		.nr_members = fake.nr_members,

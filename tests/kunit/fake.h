@@ -35,6 +35,8 @@ struct fake {
 	struct vcs_departed departed[FAKE_MEMBERS];
 	u32 nr_departed;
 	u64 last_incarnation;
+	u32 expected_votes;		/* if 0, one vote is a quorum */
+	u32 tie_breaker;
 
 	int join_error;
 	unsigned int join_ms;		/* duration of join() */

@@ -4,13 +4,16 @@
 import pytest
 
 import support
-from model.program import Model
+from model.program import CASE, Model
 
 
 @pytest.mark.quick
 def test_suites(seed, tally):
-    """The seed decides the order in which the tasks of a case run."""
-    support.make('tests/model', 'kunit')
+    """The seed decides the order in which the tasks of a case run.
+
+    With CASE=SUITE.PATTERN in the environment, only that suite's program is built and run.
+    """
+    support.make('tests/model', 'kunit', f'SUITE={CASE.partition(".")[0]}')
     failures = []
     for name in (support.BUILD / 'model-asan/kunit/list').read_text().split():
         try:

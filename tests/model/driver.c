@@ -3,6 +3,7 @@
  * The seed driver: command line, one child process for each seed or scripted case, failure reports
  * and coverage counters. tests/model/program.py reads the "ok" and "not ok" lines of --cases.
  */
+#include <fnmatch.h>
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -18,7 +19,7 @@
 
 #define COUNTERS_MAX	128
 #define OPTIONS_MAX	32
-#define CPU_SECONDS_MAX	120	/* CPU time limit per seed, to end a livelock */
+#define CPU_SECONDS_MAX	30	/* CPU time limit per seed, to end a livelock */
 #define EXIT_USAGE	2
 
 struct counter {
@@ -156,7 +157,7 @@ static bool run_cases(void)
 	for (test = model->cases; test && test->name; test++) {
 		bool passed;
 
-		if (args.only_case && strcmp(args.only_case, test->name))
+		if (args.only_case && fnmatch(args.only_case, test->name, 0))
 			continue;
 		model_current_case = test;
 		passed = run_in_child(test->run, test->name, args.from);
@@ -192,7 +193,7 @@ static _Noreturn void print_usage_and_exit(void)
 	       "  --keep-going        continue after a failed seed\n"
 	       "  --require-coverage  fail if a required event never happens\n"
 	       "  --cases             run the scripted cases in place of seeds\n"
-	       "  --case NAME         run one scripted case\n"
+	       "  --case PATTERN      run the matching scripted cases\n"
 	       "  -v                  log every event\n", program);
 	for (option = model->options; option && option->name; option++)
 		printf("  --%-17s %s\n", option->name, option->help);

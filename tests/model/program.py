@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Runs a program that uses driver.c and reports its seeds and cases."""
 
+import os
 import re
 import subprocess
 
 import pytest
 
 import support
+
+# If set, run_cases() runs only the cases that match this shell pattern.
+CASE = os.environ.get('CASE', '')
 
 
 class Model:
@@ -43,7 +47,7 @@ class Model:
 
     def run_cases(self, name, seed, *options):
         """Run the scripted cases and count each as the test name/CASE."""
-        result = self._run_model('--cases', '--from', seed, *options)
+        result = self._run_model('--case', CASE or '*', '--from', seed, *options)
         lines = re.findall(r'^(ok|not ok) (\S+)$', result.stdout, re.MULTILINE)
         self._tally.add_cases({f'{name}/{case}': 'passed' if status == 'ok' else 'failed'
                                for status, case in lines})

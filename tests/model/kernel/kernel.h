@@ -52,6 +52,7 @@ typedef unsigned int fmode_t;
 #define U32_MAX		(~0U)
 #define U64_MAX		(~0ULL)
 #define S64_MAX		LLONG_MAX
+#define ERESTARTSYS	512
 #define ENOTSUPP	524
 
 #define __bitwise
@@ -197,6 +198,8 @@ char *strim(char *text);
 
 /* Only warnings and worse are printed. */
 #define pr_emerg(...)		fprintf(stderr, __VA_ARGS__)
+#define pr_err(...)		fprintf(stderr, __VA_ARGS__)
+#define pr_err_ratelimited(...)	pr_err(__VA_ARGS__)
 #define pr_warn(...)		fprintf(stderr, __VA_ARGS__)
 #define pr_warn_ratelimited(...) pr_warn(__VA_ARGS__)
 #define pr_info(...)		do { } while (0)
@@ -261,12 +264,14 @@ static inline int kref_put(struct kref *kref, void (*release)(struct kref *))
 	return last;
 }
 
+#include "kernel_dlm.h"
 #include "kernel_list.h"
 
 /* Memory */
 
 enum {
 	GFP_KERNEL = 1,
+	GFP_NOFS = 1,
 	GFP_NOIO = 1,
 	GFP_NOWAIT = 2,
 	GFP_ATOMIC = 2,
@@ -294,6 +299,9 @@ void *kmalloc(size_t size, gfp_t gfp);
 #define array_size(a, b)	((size_t)(a) * (b))
 #define memalloc_noio_save()	0U
 #define memalloc_noio_restore(flags) ((void)(flags))
+#define memalloc_nofs_save()	0U
+#define memalloc_nofs_restore(flags) ((void)(flags))
+#define memalloc_retry_wait(gfp) msleep(1)
 
 static inline void *kmemdup(const void *from, size_t size, gfp_t gfp)
 {
@@ -427,6 +435,8 @@ struct completion {
 void complete(struct completion *completion);
 void complete_all(struct completion *completion);
 #define wait_for_completion(c)	((void)wait_for_completion_timeout(c, LONG_MAX))
+#define wait_for_completion_interruptible(c) (wait_for_completion(c), 0)
+#define wait_for_completion_killable(c) (wait_for_completion(c), 0)
 unsigned long wait_for_completion_timeout(struct completion *completion,
 					  unsigned long timeout);
 

@@ -10,6 +10,7 @@ struct list_head {
 #define LIST_HEAD_INIT(name)	{ &(name), &(name) }
 #define LIST_HEAD(name)		struct list_head name = LIST_HEAD_INIT(name)
 #define list_empty(head)	(READ_ONCE((head)->next) == (head))
+#define list_is_singular(head)	(!list_empty(head) && (head)->next == (head)->prev)
 #define list_add_tail(entry, head) list_add(entry, (head)->prev)
 #define list_entry(p, type, member) container_of(p, type, member)
 #define list_first_entry(head, type, member) list_entry((head)->next, type, member)
