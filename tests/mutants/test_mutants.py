@@ -1,45 +1,61 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Mutation tests: inject bugs into a copy of the tree and require that the tests detect them.
+"""Plants each bug in a copy of the tree, and requires that its test then fails."""
 
-Each NAME.patch in this directory removes one guard of a safety rule. It is a
-unified diff that applies with "patch -p1", after a header of one-line fields:
-
-    # SPDX-License-Identifier: GPL-2.0-only
-    Rule: the label of the safety rule (S2), or the document that states it
-    Bug: one sentence that describes what the patched code does wrong
-    Test: the pytest node id of a quick or check test that must fail
-    Expect: a regular expression that the message of that failure must match
-
-Test and Expect may be repeated, in pairs. To create a patch, add the bug,
-append the output of "git diff -U1" to the header, and revert the change. Then
-verify it with "tests/run tests/mutants -k NAME".
-"""
-
-import pathlib
+import collections
+import contextlib
+import fcntl
+import itertools
+import os
 import re
 import shutil
+import signal
 import subprocess
 from xml.etree import ElementTree
 
 import pytest
 
 import support
+from mutants import bugs
 
-PATCHES = sorted(pathlib.Path(__file__).parent.glob('*.patch'))
-HEADER = re.compile(r'# SPDX-.*\nRule: .+\nBug: .+\n(Test: .+\nExpect: .+\n)+')
-SCRATCH = support.BUILD / 'mutants'
-
-
-def expected_failures(patch):
-    """Return the (node id, regular expression) pairs of a patch."""
-    header = HEADER.match(patch.read_text())
-    assert header, f'{patch.name}: invalid header'
-    return re.findall(r'^Test: (.+)\nExpect: (.+)', header[0], re.MULTILINE)
+BUGS = bugs.load()
+RULE_PAGES = 'safety.rst', 'reserve.rst', 'kernel-dlm.rst'
+# How long a test may run with a planted bug. Builds and downloads do not count.
+TIMEOUT_S = 45
+CLUSTER_TIMEOUT_S = 120
+POLL_S = 5
 
 
-def apply_patch(patch, tree, *options):
-    support.run('patch', '-p1', '--force', '--fuzz=0', '--no-backup-if-mismatch',
-                '--input', patch, *options, cwd=tree)
+@pytest.mark.quick
+def test_bugs_can_be_planted():
+    names = collections.Counter(bug.name for bug in BUGS)
+    problems = [f'{name}: the name is not unique' for name in names if names[name] > 1]
+    for bug in BUGS:
+        try:
+            bug.locate()
+        except LookupError as error:
+            problems.append(str(error))
+        if not bug.expect and not bug.case:
+            problems.append(f'{bug.name}: needs "expect" or "case"')
+        file, function = re.match(r'([^:]*):*(\w*)', bug.test).groups()
+        if not any(f'def {function}(' in text for text in bugs.sources(file).values()):
+            problems.append(f'{bug.name}: there is no test {bug.test}')
+    if problems:
+        pytest.fail('\n'.join(['repair these in tests/mutants:', *problems]), pytrace=False)
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize('page', RULE_PAGES)
+def test_every_rule_has_a_planted_bug(page):
+    text = (support.TOP / 'Documentation/internals' / page).read_text()
+    rules = set(re.findall(r'^\*\*([A-Z]\d+)\. ', text, re.MULTILINE))
+    assert rules
+    assert not rules - {bug.rule for bug in BUGS}
+
+
+@pytest.mark.quick
+def test_patches_of_cluster_tests_apply():
+    for patch in support.TOP.glob('tests/cluster/patches/*.patch'):
+        support.run('patch', '-p1', '--force', '--fuzz=0', '--dry-run', '--input', patch)
 
 
 def source_files(tree):
@@ -50,52 +66,90 @@ def source_files(tree):
         cwd=tree).splitlines())
 
 
-@pytest.fixture
-def scratch():
-    """Provide an unpatched copy of the tree that keeps its earlier build results.
+def update_copy(tree):
+    """Write only the files that differ, so that make rebuilds only what they affect."""
+    sources = source_files(support.TOP)
+    for name in source_files(tree) - sources:
+        (tree / name).unlink()
+    for name in sources:
+        source, copy = support.TOP / name, tree / name
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        if source.is_symlink():
+            copy.unlink(missing_ok=True)
+        elif copy.exists() and copy.read_bytes() == source.read_bytes():
+            continue
+        shutil.copy(source, copy, follow_symlinks=False)
 
-    Only files that differ are written, so make rebuilds only what they affect.
-    """
-    with support.locked(support.BUILD / 'locks' / 'mutants'):
-        SCRATCH.mkdir(exist_ok=True)
-        sources = source_files(support.TOP)
-        for name in source_files(SCRATCH) - sources:
-            (SCRATCH / name).unlink()
-        for name in sources:
-            source, copy = support.TOP / name, SCRATCH / name
-            copy.parent.mkdir(parents=True, exist_ok=True)
-            if source.is_symlink():
-                copy.unlink(missing_ok=True)
-            elif copy.exists() and copy.read_bytes() == source.read_bytes():
+
+@pytest.fixture(scope='session')
+def tree():
+    """Provide a copy of the tree that no other worker uses, with its earlier build results."""
+    for number in itertools.count():
+        path = support.BUILD / 'mutants' / str(number)
+        path.mkdir(parents=True, exist_ok=True)
+        with open(path.with_suffix('.lock'), 'w', encoding='ascii') as lock:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
                 continue
-            shutil.copy(source, copy, follow_symlinks=False)
-        yield SCRATCH
+            update_copy(path)
+            yield path
+            return
 
 
-@pytest.mark.quick
-def test_patches_apply():
-    """The mutants apply, and so do the patches with which cluster tests build their modules."""
-    for patch in [*PATCHES, *support.TOP.glob('tests/cluster/patches/*.patch')]:
-        apply_patch(patch, support.TOP, '--dry-run')
-    assert all(expected_failures(patch) for patch in PATCHES)
+@contextlib.contextmanager
+def planted(bug, tree):
+    path, text = bug.plant()
+    (tree / path).write_text(text)
+    try:
+        yield
+    finally:
+        shutil.copyfile(support.TOP / path, tree / path)
+
+
+def is_building(session):
+    return not subprocess.run(['pgrep', '--session', str(session), '-x', 'make|flock|apt-get'],
+                              stdout=subprocess.DEVNULL, check=False).returncode
+
+
+def run_test(bug, tree, *options):
+    """Return the exit status and the output of pytest."""
+    in_cluster = bug.test.startswith('tests/cluster/')
+    timeout = remaining = CLUSTER_TIMEOUT_S if in_cluster else TIMEOUT_S
+    env = {name: value for name, value in os.environ.items() if not name.startswith('PYTEST_')}
+    env['CASE'] = bug.case
+    if not in_cluster:
+        env['PYTEST_DISABLE_PLUGIN_AUTOLOAD'] = '1'
+    # With --tier=check, a test that "make check" does not run is deselected.
+    with subprocess.Popen([tree / 'tests/run', '--tier=check', *options, bug.test], env=env,
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, errors='replace',
+                          start_new_session=True) as process:
+        try:
+            while remaining > 0:
+                try:
+                    output = process.communicate(timeout=POLL_S)[0]
+                    return process.returncode, output
+                except subprocess.TimeoutExpired:
+                    remaining -= 0 if is_building(process.pid) else POLL_S
+        finally:
+            if process.returncode is None:
+                os.killpg(process.pid, signal.SIGKILL)
+    pytest.fail(f'{bug.test} has neither passed nor failed after {timeout} s', pytrace=False)
 
 
 @pytest.mark.release
-@pytest.mark.parametrize('name', [patch.stem for patch in PATCHES])
-def test_bug_is_detected(name, scratch, tmp_path, fresh_seed):
-    patch = pathlib.Path(__file__).with_name(f'{name}.patch')
-    apply_patch(patch, scratch)
-    for nodeid, expected in expected_failures(patch):
-        report = tmp_path / 'report.xml'
-        # With --tier=check, a test that "make check" does not run is deselected.
-        result = subprocess.run(
-            [scratch / 'tests/run', '--tier=check', f'--seed={fresh_seed}',
-             f'--junitxml={report}', f'--basetemp={tmp_path / "run"}', nodeid],
-            capture_output=True, text=True, errors='replace', check=False)
-        assert result.returncode == pytest.ExitCode.TESTS_FAILED, \
-            f'{nodeid} did not fail:\n{result.stdout}{result.stderr}'
-        # Search the messages only: a traceback also quotes the test's source.
-        messages = '\n'.join(failure.get('message') for failure in
-                             ElementTree.parse(report).iter('failure'))
-        assert re.search(expected, messages), \
-            f'{nodeid} failed for another reason:\n{result.stdout}'
+@pytest.mark.parametrize('name', [bug.name for bug in BUGS])
+def test_bug_is_detected(name, tree, tmp_path, fresh_seed):
+    bug = next(bug for bug in BUGS if bug.name == name)
+    report = tmp_path / 'report.xml'
+    with planted(bug, tree):
+        status, output = run_test(bug, tree, f'--seed={fresh_seed}', f'--junitxml={report}',
+                                  f'--basetemp={tmp_path / "run"}')
+    if status != pytest.ExitCode.TESTS_FAILED:
+        pytest.fail(f'{bug.test} did not fail:\n{output}', pytrace=False)
+    # Search the messages only: a traceback also quotes the test's source.
+    messages = '\n'.join(failure.get('message') for failure in
+                         ElementTree.parse(report).iter('failure'))
+    if not re.search(bug.message, messages, re.MULTILINE):
+        pytest.fail(f'{bug.test} failed for another reason:\n{output}', pytrace=False)
