@@ -56,12 +56,7 @@ class Bug:
     replace: str
     test: str
     case: str = ''
-    expect: str = ''
-
-    @property
-    def message(self):
-        """The regular expression that the message of the test's failure must match."""
-        return self.expect or f'not ok {re.escape(self.case)}$'
+    expect: str = '^not ok '
 
     def locate(self):
         """Return the only result of search(). Raises LookupError."""

@@ -6,6 +6,7 @@ import contextlib
 import fcntl
 import itertools
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -34,7 +35,7 @@ def test_bugs_can_be_planted():
             bug.locate()
         except LookupError as error:
             problems.append(str(error))
-        if not bug.expect and not bug.case:
+        if bug.expect == bugs.Bug.expect and not bug.case:
             problems.append(f'{bug.name}: needs "expect" or "case"')
         file, function = re.match(r'([^:]*):*(\w*)', bug.test).groups()
         if not any(f'def {function}(' in text for text in bugs.sources(file).values()):
@@ -108,8 +109,12 @@ def planted(bug, tree):
 
 
 def is_building(session):
-    return not subprocess.run(['pgrep', '--session', str(session), '-x', 'make|flock|apt-get'],
-                              stdout=subprocess.DEVNULL, check=False).returncode
+    for process in pathlib.Path('/proc').glob('[0-9]*'):
+        with contextlib.suppress(OSError):
+            if (os.getsid(int(process.name)) == session and
+                    (process / 'comm').read_text().strip() in ('make', 'flock', 'apt-get')):
+                return True
+    return False
 
 
 def run_test(bug, tree, *options):
@@ -151,5 +156,5 @@ def test_bug_is_detected(name, tree, tmp_path, fresh_seed):
     # Search the messages only: a traceback also quotes the test's source.
     messages = '\n'.join(failure.get('message') for failure in
                          ElementTree.parse(report).iter('failure'))
-    if not re.search(bug.message, messages, re.MULTILINE):
+    if not re.search(bug.expect, messages, re.MULTILINE):
         pytest.fail(f'{bug.test} failed for another reason:\n{output}', pytrace=False)

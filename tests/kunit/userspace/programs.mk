@@ -8,7 +8,7 @@
 needs_kernel := cman_options cman_peer cman_crypto cman_timer cman_module cman_transport \
 	cman_deliver cluster debugfs event pm memory net_exit netlink netlink_dump \
 	netlink_fence netlink_fill netlink_policy notify ended listing sysfs ub_netlink ub_owner \
-	reserve ub_state
+	ub_state
 
 # Kbuild calls this with the name of a module, its suites and its other files.
 # If those files include no product source, the program links and initializes the whole core.

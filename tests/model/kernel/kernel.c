@@ -22,6 +22,31 @@ void shim_bug(const char *what, const char *file, int line)
 	abort();
 }
 
+__attribute__((weak)) void emergency_restart(void)
+{
+	shim_bug("restart", __FILE__, __LINE__);
+}
+
+int kernel_snprintf(char *text, size_t size, const char *format, ...)
+{
+	va_list args;
+	int len = 0;
+
+	va_start(args, format);
+	if (strcmp(format, "%*phN")) {
+		len = vsnprintf(text, size, format, args);
+	} else {
+		int nr = va_arg(args, int);
+		const u8 *bytes = va_arg(args, const u8 *);
+
+		*text = '\0';
+		while (nr--)
+			len += scnprintf(text + len, size - len, "%02x", *bytes++);
+	}
+	va_end(args);
+	return len;
+}
+
 int vscnprintf(char *text, size_t size, const char *format, va_list args)
 {
 	int len = vsnprintf(text, size, format, args);

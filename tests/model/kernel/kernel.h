@@ -46,12 +46,15 @@ typedef s32 __s32;
 typedef u16 __le16;
 typedef u32 __le32;
 typedef u64 __le64;
+typedef u32 __be32;
+typedef u64 __be64;
 typedef unsigned int gfp_t;
 typedef unsigned int fmode_t;
 
 #define U32_MAX		(~0U)
 #define U64_MAX		(~0ULL)
 #define S64_MAX		LLONG_MAX
+#define SZ_1K		1024
 #define ERESTARTSYS	512
 #define ENOTSUPP	524
 
@@ -93,6 +96,7 @@ typedef unsigned int fmode_t;
 #define __stringify_1(x...)	#x
 #define __stringify(x...)	__stringify_1(x)
 #define DIV_ROUND_UP(n, d)	(((n) + (d) - 1) / (d))
+#define div_u64(n, d)		((u64)(n) / (u32)(d))
 #define min(a, b) ({ typeof(a) _a = (a); typeof(b) _b = (b); _a < _b ? _a : _b; })
 #define max(a, b) ({ typeof(a) _c = (a); typeof(b) _d = (b); _c > _d ? _c : _d; })
 #define max3(a, b, c)		max(max(a, b), c)
@@ -110,6 +114,10 @@ typedef unsigned int fmode_t;
 #define le16_to_cpu(v)	le16toh(v)
 #define le32_to_cpu(v)	le32toh(v)
 #define le64_to_cpu(v)	((u64)le64toh(v))
+#define cpu_to_be32(v)	htobe32(v)
+#define cpu_to_be64(v)	htobe64(v)
+#define be32_to_cpu(v)	be32toh(v)
+#define be64_to_cpu(v)	((u64)be64toh(v))
 
 #define get_unaligned_as(type, p) \
 	({ type _v; memcpy(&_v, p, sizeof(_v)); _v; })
@@ -128,12 +136,16 @@ typedef unsigned int fmode_t;
 #define BIT_ULL(n)		(1ULL << (n))
 #define GENMASK_ULL(high, low)	(~0ULL >> (63 - (high)) & ~0ULL << (low))
 #define FIELD_PREP(mask, value)	((u64)(value) << __builtin_ctzll(mask) & (mask))
+#define FIELD_MAX(mask)		((mask) >> __builtin_ctzll(mask))
 #define FIELD_GET(mask, word)	(((word) & (mask)) >> __builtin_ctzll(mask))
+#define BITS_PER_LONG		64
 #define BITS_TO_LONGS(n)	DIV_ROUND_UP(n, 64)
 #define DECLARE_BITMAP(name, bits) unsigned long name[BITS_TO_LONGS(bits)]
 #define hweight32(v)		((u32)__builtin_popcount(v))
 #define hweight64(v)		((u32)__builtin_popcountll(v))
+#define hweight_long(v)		hweight64(v)
 #define __ffs64(v)		((u32)__builtin_ctzll(v))
+#define find_first_zero_bit(set, bits) (~*(set) ? __ffs64(~*(set)) : (bits))
 #define fls64(v)		((v) ? 64 - __builtin_clzll(v) : 0)
 #define ilog2(v)		(63 - __builtin_clzll(v))
 #define test_bit(n, set)	((set)[(n) / 64] >> (n) % 64 & 1)
@@ -187,6 +199,10 @@ static inline u32 bitmap_weight(const unsigned long *set, u32 bits)
 
 int vscnprintf(char *text, size_t size, const char *format, va_list args);
 __printf(3, 4) int scnprintf(char *text, size_t size, const char *format, ...);
+/* Also accepts the format "%*phN", but only on its own. */
+__printf(3, 4) int kernel_snprintf(char *text, size_t size, const char *format, ...);
+#undef snprintf
+#define snprintf kernel_snprintf
 ssize_t strscpy(char *to, const char *from, size_t size);
 int match_string(const char * const *array, size_t nr, const char *word);
 int kstrtouint(const char *text, unsigned int base, unsigned int *value);
@@ -205,13 +221,16 @@ char *strim(char *text);
 #define pr_info(...)		do { } while (0)
 #define pr_notice(...)		do { } while (0)
 #define panic(...)		shim_bug("panic", __FILE__, __LINE__)
-#define emergency_restart()	shim_bug("restart", __FILE__, __LINE__)
+#define BUILD_BUG_ON(c)		static_assert(!(c))
 #define BUG_ON(c)		((c) ? shim_bug(#c, __FILE__, __LINE__) : (void)0)
 #define WARN_ON(c)		(BUG_ON(c), false)
 #define WARN_ON_ONCE(c)		WARN_ON(c)
 
 /* Prints a backtrace and aborts. */
 _Noreturn void shim_bug(const char *what, const char *file, int line);
+
+/* Aborts, unless the test program defines its own. */
+void emergency_restart(void);
 
 /* Error pointers */
 
@@ -264,6 +283,7 @@ static inline int kref_put(struct kref *kref, void (*release)(struct kref *))
 	return last;
 }
 
+#include "kernel_device.h"
 #include "kernel_dlm.h"
 #include "kernel_list.h"
 
@@ -301,6 +321,8 @@ void *kmalloc(size_t size, gfp_t gfp);
 #define memalloc_noio_restore(flags) ((void)(flags))
 #define memalloc_nofs_save()	0U
 #define memalloc_nofs_restore(flags) ((void)(flags))
+#define memalloc_noreclaim_save() 0U
+#define memalloc_noreclaim_restore(flags) ((void)(flags))
 #define memalloc_retry_wait(gfp) msleep(1)
 
 static inline void *kmemdup(const void *from, size_t size, gfp_t gfp)
@@ -380,6 +402,7 @@ void free_after_rcu(void *p);
 typedef s64 ktime_t;
 
 #define HZ			1000
+#define USEC_PER_MSEC		1000L
 #define NSEC_PER_MSEC		1000000L
 #define NSEC_PER_SEC		1000000000L
 #define MSEC_PER_SEC		1000L
@@ -391,6 +414,7 @@ typedef s64 ktime_t;
 /* The clock starts at 1 s, because the core uses 0 for "never". */
 #define ktime_get()		((ktime_t)task_now() + NSEC_PER_SEC)
 #define ktime_get_boottime()	ktime_get()
+#define ktime_get_boottime_ns()	((u64)ktime_get())
 #define ktime_get_real_ns()	((u64)ktime_get())
 #define ktime_ms_delta(a, b)	(((a) - (b)) / NSEC_PER_MSEC)
 #define ktime_to_ms(t)		((t) / NSEC_PER_MSEC)
@@ -408,6 +432,7 @@ typedef struct { } wait_queue_head_t;
 #define DECLARE_WAIT_QUEUE_HEAD(name) wait_queue_head_t name
 #define init_waitqueue_head(queue) ((void)(queue))
 #define wake_up(queue)		task_wake(queue)
+#define wake_up_interruptible_all(queue) task_wake(queue)
 #define wake_up_all(queue)	task_wake(queue)
 #define wait_event(queue, c)	do { while (!(c)) task_wait(&(queue), 0); } while (0)
 #define wait_event_killable(queue, c) ({ wait_event(queue, c); 0; })
@@ -421,6 +446,7 @@ typedef struct { } wait_queue_head_t;
 	})
 #define wait_event_killable_timeout(queue, c, j) wait_event_timeout(queue, c, j)
 #define wait_var_event(p, c)	do { while (!(c)) task_wait(p, 0); } while (0)
+#define wait_var_event_timeout(p, c, j) wait_event_timeout(*(p), c, j)
 #define wake_up_var(p)		task_wake(p)
 
 struct completion {
@@ -463,6 +489,7 @@ enum { WQ_UNBOUND, WQ_MEM_RECLAIM, WQ_HIGHPRI };
 #define INIT_WORK_ONSTACK(w, fn) INIT_WORK(w, fn)
 #define destroy_work_on_stack(w) ((void)(w))
 #define INIT_DELAYED_WORK(w, fn) INIT_WORK(&(w)->work, fn)
+#define DECLARE_DELAYED_WORK(name, fn) struct delayed_work name = { .work.func = (fn) }
 #define to_delayed_work(w)	container_of(w, struct delayed_work, work)
 /* One pool of workers serves all queues: the core does not rely on the order of work items. */
 #define alloc_workqueue(...)	((struct workqueue_struct *)&dummy_workqueue)
