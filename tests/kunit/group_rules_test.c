@@ -14,8 +14,16 @@
 #define ALL_NODES	(BIT(NODES + 1) - BIT(1))
 
 /* Sets of nodes are masks of BIT(nodeid). */
+static u32 next_node(u32 nodeid, u32 set)
+{
+	while (++nodeid <= NODES)
+		if (set & BIT(nodeid))
+			return nodeid;
+	return 0;
+}
+
 #define for_each_node(nodeid, set) \
-	for ((nodeid) = 1; (nodeid) <= NODES; (nodeid)++) if ((set) & BIT(nodeid))
+	for ((nodeid) = next_node(0, set); (nodeid); (nodeid) = next_node(nodeid, set))
 
 static struct vcs_groups *groups;
 static struct vcs_group *group;

@@ -52,7 +52,7 @@ $(out)/include/.made: $(wildcard $(top)/vcs/*/*.[ch] $(top)/vcs_dlm/*.[ch] \
 	$(top)/reserve_plugin/*.[ch] $(top)/tests/kunit/*.[ch])
 	cd $(top) && grep -rhoP '^#include <\K(linux|net|scsi|asm|trace|kunit)/[^>]+' \
 		include vcs vcs_dlm cman_plugin reserve_plugin tests/kunit | sort -u | \
-		grep -vxE 'linux/(errno|ioctl|vcs.*)\.h' | while read -r header; do \
+		grep -vxE 'linux/(errno|vcs.*)\.h' | while read -r header; do \
 		[ -e $(@D)/$$header ] && continue; \
 		mkdir -p $(@D)/$${header%/*} && ln -sf $(here)/kernel/kernel.h $(@D)/$$header; done
 	ln -sf $(top)/tests/kunit/include/linux/dlm_manager.h $(@D)/linux/

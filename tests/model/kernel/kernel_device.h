@@ -6,7 +6,7 @@
 #ifndef _MODEL_DEVICE_H
 #define _MODEL_DEVICE_H
 
-#include <linux/ioctl.h>
+#include <asm-generic/ioctl.h>
 
 #define MKDEV(major, minor)	((dev_t)(major) << 20 | (minor))
 #define MAJOR(dev)		((u32)((dev) >> 20))
