@@ -69,7 +69,9 @@ static bool ctx_unfence_is_pending_locked(const struct reserve_ctx *ctx, char *t
 		if (reserve_disk_is_used_for_fencing(disk) &&
 		    disk_prevents_unfence_locked(disk, text, size))
 			return true;
-	return !ctx->unfenced && reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS &&
+	return !ctx->unfenced &&
+	       (!ctx->disk_renewed_ms ||
+		reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS) &&
 	       scnprintf(text, size,
 			 "waiting for an active disk to confirm that this node's key is registered");
 }

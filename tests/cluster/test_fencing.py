@@ -383,7 +383,7 @@ def test_checker_detects_a_write_after_a_false_fence_report(lab):
 @pytest.mark.slow
 def test_checker_detects_recovery_before_the_fence(lab):
     for host in lab.hosts.values():
-        host.use_patched_modules('tests/mutants/recover-before-fence.patch')
+        host.use_patched_modules('tests/cluster/patches/recover-before-fence.patch')
     cluster = Cluster(lab).start()
     lab.power.set_mode('hanging', target=3)
 

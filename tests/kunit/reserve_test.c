@@ -265,6 +265,7 @@ static void r3_fence_slot_is_not_reused_during_preempt(struct kunit *test)
 	world.a.abort_ms = WAIT_MS;
 	fence_peer(test, INCARNATION, 200);
 	reserve_fence_cancel(&world.request);
+	world.request.delay_ms = WAIT_MS;
 	for (u32 i = 1; i < RESERVE_FENCES_MAX; i++)
 		fence_peer(test, INCARNATION + i, 0);
 	world.request.incarnation++;
