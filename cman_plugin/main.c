@@ -80,6 +80,7 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->tie_breaker = opts->tie_breaker;
 	config->wait_for_all = opts->wait_for_all;
 	config->reboot_fences = opts->reboot_fences;
+	config->witness = opts->witness;
 	if (opts->blob_len &&
 	    !cman_nodelist_blob_decode(&config->nodes, opts->blob, opts->blob_len))
 		return "the stored nodelist is corrupt; copy /etc/vcs from another node";
@@ -136,6 +137,8 @@ static void engine_start_sm(struct cman_engine *engine, bool is_stored)
 	struct vcs_uuid uuid;
 	struct vcs_join_info join_info;
 
+	if (engine->config.witness)
+		vcs_allow_only_observers(engine->cluster);
 	vcs_cluster_join_info(engine->cluster, &join_info);
 	get_random_bytes(&uuid, sizeof(uuid));
 	spin_lock_bh(&engine->lock);

@@ -28,6 +28,7 @@ enum cman_opt {
 	OPT_TIE_BREAKER,
 	OPT_WAIT_FOR_ALL,
 	OPT_REBOOT_FENCES,
+	OPT_WITNESS,
 	NR_NUMERIC_OPTS,
 	OPT_PEERS = NR_NUMERIC_OPTS,
 	OPT_BIND,
@@ -48,6 +49,7 @@ static const match_table_t cman_tokens = {
 	{ OPT_TIE_BREAKER, "tie_breaker=%s" },
 	{ OPT_WAIT_FOR_ALL, "wait_for_all=%s" },
 	{ OPT_REBOOT_FENCES, "reboot_fences=%s" },
+	{ OPT_WITNESS, "witness=%s" },
 	{ OPT_PEERS, "peers=%s" },
 	{ OPT_BIND, "bind=%s" },
 	{ OPT_PROFILE, "profile=%s" },
@@ -72,6 +74,7 @@ static const struct {
 	[OPT_TIE_BREAKER]	= NUMBER(tie_breaker, 0, 1),
 	[OPT_WAIT_FOR_ALL]	= NUMBER(wait_for_all, 0, 1),
 	[OPT_REBOOT_FENCES]	= NUMBER(reboot_fences, 0, 1),
+	[OPT_WITNESS]		= NUMBER(witness, 0, 1),
 #undef NUMBER
 };
 

@@ -20,6 +20,7 @@
  *	fence_delay=MS		how long the node with the higher ID waits in a two_node fence race
  *	stall_timeout=MS	a node has failed if it runs no processes for this long
  *	reboot_fences=0|1	assume that the storage drops the queued I/O of a rebooted host
+ *	witness=0|1		this node only votes, and refuses all listeners except observers
  *	auth=key|none		packet authentication; none must be selected explicitly
  */
 #ifndef _CMAN_OPTIONS_H
@@ -62,6 +63,7 @@ struct cman_join_opts {
 	u32 wait_for_all;
 	u32 join_wait;	/* in seconds */
 	u32 reboot_fences;
+	u32 witness;
 	bool no_auth;
 	/* The serialized nodelist that was stored on disk, or NULL if none was given. */
 	const u8 *blob;

@@ -109,12 +109,25 @@ static bool join_info_has_prev_incarnation(const struct vcs_join_info *join_info
 }
 
 /*
+ * Return true if both joiner @index and its previous @incarnation have announced that they are
+ * witnesses. A witness has no I/O that could outlast a reboot (safety.rst, S5).
+ */
+static bool joiner_was_and_is_witness(const struct cman_sm *sm, u32 index, u64 incarnation)
+{
+	const struct cman_peer *peer = &sm->detect.peers[index];
+
+	return peer->member.incarnation == incarnation && peer->member.witness &&
+	       peer->other.incarnation == sm->admit.joiners[index].incarnation &&
+	       peer->other.witness;
+}
+
+/*
  * Return true if @incarnation, a previous incarnation of joiner @index, can no longer do I/O. Both
  * load IDs must be known, and one of these cases must apply:
  * - The joiner runs on the same kernel instance as @incarnation and lists @incarnation as a
  *   previous one, and no stateful listener, such as a mounted filesystem, remains on that host.
- * - reboot_fences is set and the host has rebooted: the joiner has a new load ID but the same
- *   machine ID, which is known and is not shared with another member.
+ * - reboot_fences is set or the node is a witness, and the host has rebooted: the joiner has a new
+ *   load ID but the same machine ID, which is known and is not shared with another member.
  */
 static bool join_info_proves_io_stopped(const struct cman_sm *sm, u32 index, u64 incarnation,
 					u64 load_id, const u8 *machine_id)
@@ -126,7 +139,7 @@ static bool join_info_proves_io_stopped(const struct cman_sm *sm, u32 index, u64
 		return false;
 	if (info->load_id == load_id)
 		return info->drained && join_info_has_prev_incarnation(info, incarnation);
-	return sm->config.reboot_fences &&
+	return (sm->config.reboot_fences || joiner_was_and_is_witness(sm, index, incarnation)) &&
 	       !memcmp(info->machine_id, machine_id, VCS_MACHINE_ID_LEN) &&
 	       memcmp(machine_id, unknown, VCS_MACHINE_ID_LEN) &&
 	       !machine_id_is_shared(sm, index);

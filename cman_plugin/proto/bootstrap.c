@@ -425,12 +425,36 @@ static cman_set nodes_without_link_to_self(const struct cman_sm *sm)
 	return found;
 }
 
+/* Return the peers that are members of a cluster that uses an older version of our nodelist. */
+static cman_set members_with_older_nodelist(const struct cman_sm *sm)
+{
+	cman_set found = 0;
+	u32 i;
+
+	cman_for_each(i, cman_monitored_nodes(sm)) {
+		const struct cman_track *other = &sm->detect.peers[i].other;
+
+		if (cman_rx_is_recent(sm, other->last_rx_ms) && other->role == CMAN_ROLE_MEMBER &&
+		    cman_has_same_initial_nodelist(sm, other) &&
+		    other->version < sm->config.nodes.version)
+			found |= cman_bit(i);
+	}
+	return found;
+}
+
 static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, cman_set found)
 {
 	struct cman_wait_status wait = { .unknown_nodeid = cman_find_any_unknown_node(sm) };
+	cman_set older = members_with_older_nodelist(sm), down = sm->eligible & ~cman_live_nodes(sm);
 
 	if (cman_self_is_removed(sm) || cman_has_removal_notice(sm))
 		return (struct cman_wait_status){ .reason = CMAN_FORM_REMOVED };
+	if (older && cman_nodes_with_outdated_nodelist(&sm->config.nodes) &&
+	    (sm->join.no_reply || cman_nodes_blocking_join(sm)))
+		return (struct cman_wait_status){ .reason = CMAN_FORM_SECOND_CLUSTER,
+						  .missing = older };
+	if (older && down && sm->join.no_reply && cman_is_joint_config(&sm->config.nodes))
+		return (struct cman_wait_status){ .reason = CMAN_FORM_UNFINISHED, .missing = down };
 	if (cman_join_sees_running_cluster(sm) && cman_nodes_blocking_join(sm))
 		return (struct cman_wait_status){ .reason = CMAN_FORM_OUTDATED,
 						  .missing = cman_nodes_blocking_join(sm) };

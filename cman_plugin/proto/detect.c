@@ -176,6 +176,7 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 	track->in_grace = msg->in_grace;
 	track->role = msg->role;
 	track->stalled = msg->progress_age_ms > sm->config.stall_ms;
+	track->witness = msg->options.flags & CMAN_OPTF_WITNESS;
 	track->heartbeat_ms = msg->options.heartbeat_ms;
 	track->dead_threshold = msg->options.dead_threshold;
 	track->nodelist_digest = msg->options.nodelist_digest;

@@ -18,6 +18,23 @@ u64 cman_member_incarnation(const struct cman_sm *sm, u32 nodeid)
 	return sm->state.members[sm->entry_of[index]].incarnation;
 }
 
+/*
+ * Return true if two_node applies once @nodes has replaced the nodelist in @config. A change
+ * suspends two_node, unless the same two nodes use it both before and afterwards (safety.rst, T1).
+ */
+static bool two_node_applies(const struct cman_config *config, const struct cman_nodelist *nodes)
+{
+	u32 i;
+
+	if (!nodes->two_node || !cman_is_joint_config(nodes))
+		return nodes->two_node;
+	cman_for_each(i, cman_indexes_below(nodes->nr))
+		if (nodes->node[i].old_votes != nodes->node[i].votes ||
+		    nodes->node[i].old_state != nodes->node[i].state)
+			return false;
+	return config->two_node;
+}
+
 void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	struct cman_config *config = &sm->config;
@@ -25,7 +42,7 @@ void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *n
 	config->nodes = *nodes;
 	if (nodes->version) {
 		config->nodelist_digest = cman_nodelist_digest(nodes, nodes->origin);
-		config->two_node = nodes->two_node && !cman_is_joint_config(nodes);
+		config->two_node = two_node_applies(config, nodes);
 	}
 	cman_options_from_config(&sm->options, config);
 	sm->self = cman_node_index(nodes, config->nodeid);

@@ -26,6 +26,15 @@ static inline u64 cman_initial_nodelist_digest(const struct cman_sm *sm)
 	return cman_config_initial_nodelist_digest(&sm->config);
 }
 
+/*
+ * True if this member uses a nodelist that no view has carried yet, because the nodelist was forced
+ * or was adopted from a restarted node (safety.rst, T6).
+ */
+static inline bool cman_nodelist_is_ahead_of_view(const struct cman_sm *sm)
+{
+	return sm->role == CMAN_ROLE_MEMBER && sm->config.nodes.version != sm->state.nodes.version;
+}
+
 /* True if a completed nodelist change has removed this node (safety.rst, T3). */
 static inline bool cman_self_is_removed(const struct cman_sm *sm)
 {

@@ -149,7 +149,7 @@ static u64 digest_add_addresses(u64 digest, const struct cman_node *node)
 	return digest;
 }
 
-u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
+static u64 digest_with_version(const struct cman_nodelist *nodes, u64 version, u64 seed)
 {
 	u64 digest = digest_add_u64(FNV64_BASIS, nodes->nr);
 	const struct cman_node *node;
@@ -160,16 +160,27 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 		 * Do not hash the addresses in nodelist version 0, where they can differ from host
 		 * to host.
 		 */
-		if (nodes->version)
+		if (version)
 			digest = digest_add_addresses(digest, node);
 	}
-	if (nodes->version) {
-		digest = digest_add_u64(digest, nodes->version << 1 | nodes->two_node);
+	if (version) {
+		digest = digest_add_u64(digest, version << 1 | nodes->two_node);
 		digest = digest_add_bytes(digest, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
 		digest = digest_add_bytes(digest, nodes->user_data, nodes->user_data_len);
 	}
 	return digest_add_u64(digest, seed + nodes->fence_delay_ms +
 				      ((u64)nodes->failure_timeout_ms << 32));
+}
+
+u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
+{
+	return digest_with_version(nodes, nodes->version, seed);
+}
+
+/* A digest omits the old votes and states, so the two nodelists differ only in their versions. */
+u64 cman_final_nodelist_digest(const struct cman_nodelist *joint)
+{
+	return digest_with_version(joint, joint->version + 1, joint->origin);
 }
 
 /*

@@ -126,6 +126,8 @@ bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
  * initial_nodelist_digest() instead.
  */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
+/* Return the digest of the nodelist that completes the change described by @joint. */
+u64 cman_final_nodelist_digest(const struct cman_nodelist *joint);
 
 /*
  * Encode or decode a nodelist. The initial nodelist (version 0) is never encoded. Decoding returns

@@ -12,7 +12,9 @@
  * While the nodelist is joint, decisions need a majority of both the old and the new votes, and
  * added nodes cannot join yet (safety.rst, T1). A new version is created only after a majority has
  * stored the previous version (safety.rst, T2). A non-member adopts any newer nodelist, and joins
- * or forms a cluster only if the other nodes have the same nodelist.
+ * or forms a cluster only if the other nodes have the same nodelist. A member without a majority
+ * adopts the next step of an interrupted change, so that it can admit the nodes that have already
+ * stored that step (safety.rst, T6).
  */
 #include "emit.h"
 #include "liveness.h"
@@ -129,6 +131,8 @@ static void reconfig_send_nodelist(struct cman_sm *sm, u32 index, u8 type,
 /* Record a requested nodelist change. The request expires after the failure detection time. */
 static void reconfig_save_request(struct cman_sm *sm, const struct cman_nodelist *joint)
 {
+	if (sm->now >= sm->reconfig.until_ms || sm->reconfig.requested.version != joint->version)
+		sm->reconfig.since_ms = sm->now;
 	sm->reconfig.requested = *joint;
 	sm->reconfig.until_ms = sm->now + cman_failure_timeout_ms(sm);
 }
@@ -279,7 +283,7 @@ static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_node
 
 		if (cman_rx_is_recent(sm, peer->other.last_rx_ms) ?
 		    peer->other.role == CMAN_ROLE_MEMBER || peer->other.version > version :
-		    peer->member.slot > sm->paxos.slot)
+		    peer->member.slot > sm->paxos.slot || peer->member.version > version)
 			return -EBUSY;
 	}
 	cman_for_each(i, cman_nodes_eligible_to_join(next) & ~staying)
@@ -385,10 +389,11 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 	if (own->nr_keys > 1 && !(sm->eligible & cman_bit(index)))
 		return;
 	/*
-	 * Members receive normal nodelist changes in views. Only a forced nodelist has to be sent
-	 * to members separately.
+	 * Members receive normal nodelist changes in views. Only a nodelist that was forced or
+	 * adopted has to be sent to members separately.
 	 */
-	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
+	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced &&
+	    !cman_nodelist_is_ahead_of_view(sm))
 		return;
 	/* Send only a stored nodelist, which cman_self_predates_forced_quorum() relies on. */
 	if (cman_nodes_with_outdated_nodelist(own) && sm->reconfig.stored <= own->version)
@@ -409,6 +414,39 @@ static bool joint_nodelist_derives_from(const struct cman_nodelist *joint,
 		    joint->node[i].old_state != node_state_by_index(own, i))
 			return false;
 	return true;
+}
+
+/* Return true if @next is the nodelist that completes the change described by @joint. */
+static bool nodelist_completes_change(const struct cman_nodelist *next,
+				      const struct cman_nodelist *joint)
+{
+	return cman_is_joint_config(joint) && next->version == joint->version + 1 &&
+	       cman_nodelist_digest(next, next->origin) == cman_final_nodelist_digest(joint);
+}
+
+/*
+ * Return true if this member may adopt @next without waiting for a view that carries it. A member
+ * that has lost its majority cannot decide such a view without the votes of the restarted nodes,
+ * and those nodes cannot join until the member has their nodelist.
+ *
+ * The member advances at most one version beyond its view. The majorities of two consecutive
+ * versions intersect, so the acceptors of a view still cannot decide two values (safety.rst, T6).
+ */
+static bool may_adopt_next_step(const struct cman_sm *sm, const struct cman_msg *msg,
+				const struct cman_nodelist *next)
+{
+	const struct cman_nodelist *own = &sm->config.nodes;
+	cman_set reachable = sm->members & ~sm->detect.unreachable;
+
+	/* A RECONFIG message holds a mere request, whereas a NODELIST was once decided. */
+	if (msg->type != CMAN_MSG_NODELIST || cman_nodelist_is_ahead_of_view(sm))
+		return false;
+	if (sm->quorate.is_quorate || cman_is_majority(sm, reachable) ||
+	    (reachable & ~cman_members_with_stored_version(sm, 0)))
+		return false;
+	if (joint_nodelist_derives_from(next, own))
+		return joint_nodelist_has_quorum(sm, next);
+	return nodelist_completes_change(next, own);
 }
 
 /* Return true if @nodes is a joint nodelist that adds a node. */
@@ -505,13 +543,41 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		cman_log(sm, CMAN_LOG_FORCE_SECOND_CLUSTER, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	}
-	if (sm->role != CMAN_ROLE_MEMBER || (is_valid_next_nodelist(sm, next) && next->forced))
+	if (sm->role == CMAN_ROLE_MEMBER && !is_valid_next_nodelist(sm, next))
+		return CMAN_DROP_STATE;
+	if (sm->role != CMAN_ROLE_MEMBER || next->forced || may_adopt_next_step(sm, msg, next))
 		*adopt = next;
-	else if (is_valid_next_nodelist(sm, next) && joint_nodelist_derives_from(next, own))
+	else if (joint_nodelist_derives_from(next, own))
 		reconfig_save_request(sm, next);
 	else
 		return CMAN_DROP_STATE;
 	return CMAN_DROP_NONE;
+}
+
+u64 cman_reconfig_stored_version_to_report(const struct cman_sm *sm)
+{
+	/*
+	 * The other members may have decided a different joint nodelist with the version that this
+	 * member has adopted. They must not count this member as having stored theirs (safety.rst,
+	 * T2).
+	 */
+	if (cman_nodelist_is_ahead_of_view(sm) && cman_is_joint_config(&sm->config.nodes))
+		return min_t(u64, sm->reconfig.stored, sm->config.nodes.version);
+	return sm->reconfig.stored;
+}
+
+/*
+ * Return true if every member has sent a heartbeat since the change was requested. A member that
+ * has just failed is not suspect yet, but the joint nodelist might have no quorum without it.
+ */
+static bool all_members_outlived_request(const struct cman_sm *sm)
+{
+	u32 i;
+
+	cman_for_each(i, sm->members & cman_monitored_nodes(sm))
+		if (sm->detect.peers[i].member.last_rx_ms < sm->reconfig.since_ms)
+			return false;
+	return true;
 }
 
 const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
@@ -519,7 +585,7 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 	const struct cman_nodelist *own = &sm->config.nodes;
 	struct cman_reconfig *reconfig = &sm->reconfig;
 
-	if (own->forced && own->version != sm->state.nodes.version)
+	if (cman_nodelist_is_ahead_of_view(sm))
 		return own;
 	if (cman_is_joint_config(own)) {
 		if (!nodelist_is_stored_by_majority(sm))
@@ -529,13 +595,29 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 		return &reconfig->scratch;
 	}
 	if (sm->now >= reconfig->until_ms || reconfig->requested.version != own->version + 1 ||
-	    !all_members_can_store_nodelist(sm) ||
+	    !all_members_can_store_nodelist(sm) || !all_members_outlived_request(sm) ||
 	    !joint_nodelist_has_quorum(sm, &reconfig->requested))
 		return NULL;
 	return &reconfig->requested;
 }
 
-bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm)
+/*
+ * Return true if the non-member @other has a nodelist that this member will never share. That
+ * excludes an older nodelist, because @other adopts ours. It also excludes the joint nodelist that
+ * follows our view's, which this member adopts as soon as enough nodes are present.
+ */
+static bool peer_nodelist_is_out_of_reach(const struct cman_sm *sm, const struct cman_track *other)
+{
+	const struct cman_nodelist *own = &sm->config.nodes;
+
+	if (other->version == own->version + 1 && !cman_is_joint_config(own) &&
+	    !cman_nodelist_is_ahead_of_view(sm))
+		return false;
+	return other->version >= own->version &&
+	       other->nodelist_digest != sm->options.nodelist_digest;
+}
+
+static bool nodelist_mismatch_blocks_quorum(const struct cman_sm *sm)
 {
 	/*
 	 * Regaining quorum needs the votes of the unreachable members, so check only their
@@ -544,19 +626,24 @@ bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm)
 	cman_set silent = sm->members & sm->detect.unreachable;
 	u32 i;
 
-	if (sm->now - sm->quorate.last_ms < 2 * cman_heartbeat_timeout_ms(sm))
-		return false;
 	/* A new view becomes quorate only when the heartbeats of its members arrive. */
-	if (cman_is_majority(sm, sm->members & ~silent))
+	if (sm->quorate.is_quorate || cman_is_majority(sm, sm->members & ~silent))
 		return false;
 	cman_for_each(i, silent ?: cman_monitored_nodes(sm)) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
 		if (cman_rx_is_recent(sm, other->last_rx_ms) && other->role != CMAN_ROLE_MEMBER &&
 		    cman_has_same_initial_nodelist(sm, other) &&
-		    other->version >= sm->config.nodes.version &&
-		    other->nodelist_digest != sm->options.nodelist_digest)
+		    peer_nodelist_is_out_of_reach(sm, other))
 			return true;
 	}
 	return false;
+}
+
+bool cman_reconfig_tick(struct cman_sm *sm)
+{
+	u64 *since_ms = &sm->reconfig.mismatch_ms;
+
+	*since_ms = nodelist_mismatch_blocks_quorum(sm) ? *since_ms ?: sm->now : 0;
+	return *since_ms && sm->now - *since_ms >= 2 * cman_heartbeat_timeout_ms(sm);
 }

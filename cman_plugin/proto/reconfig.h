@@ -23,12 +23,13 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
 /* Return the members that have stored version @version of the nodelist, or a later version. */
 cman_set cman_members_with_stored_version(const struct cman_sm *sm, u64 version);
 /*
- * True if a nodelist mismatch keeps this member from regaining quorum. That is the case if quorum
- * has been lost for two heartbeat timeouts, and a node that is needed for quorum runs as a
- * non-member with a different nodelist. The other nodelist must derive from the same initial
- * nodelist as ours, and must not be older.
+ * Handle a tick on a member. Return true if the member must leave, because it cannot regain quorum:
+ * for two heartbeat timeouts, a node that is needed for quorum has been running as a non-member,
+ * with a newer or conflicting nodelist that this member cannot adopt.
  */
-bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm);
+bool cman_reconfig_tick(struct cman_sm *sm);
+/* Return the value of cman_msg.stored for this node's HELLO. */
+u64 cman_reconfig_stored_version_to_report(const struct cman_sm *sm);
 
 /* Return true if @nodes, once encoded, fits both in a worst-case view and in the on-disk format. */
 bool cman_nodelist_is_within_size_limit(struct cman_sm *sm, const struct cman_nodelist *nodes);

@@ -331,6 +331,13 @@ void cman_recover_clear_fenced_flag(struct cman_sm *sm, u32 index)
 	sm->recover.fenced_all &= sm->recover.fenced;
 }
 
+void cman_recover_nodelist_changed(struct cman_sm *sm)
+{
+	reset_prequorum_fences(sm);
+	if (sm->paxos.leader.proposing)
+		cman_paxos_step_down(&sm->paxos);
+}
+
 void cman_recover_view_changed(struct cman_sm *sm)
 {
 	sm->recover.ended = 0;

@@ -17,6 +17,8 @@ void cman_recover_clear_fenced_flag(struct cman_sm *sm, u32 index);
 void cman_recover_clear_continuously_present(struct cman_sm *sm, cman_set set);
 void cman_recover_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 void cman_recover_view_changed(struct cman_sm *sm);
+/* Restart the fences and the proposal in progress, which relied on the previous votes. */
+void cman_recover_nodelist_changed(struct cman_sm *sm);
 /* Record that @members can never vote again: the administrator has declared them powered off. */
 void cman_recover_exclude_acceptors(struct cman_sm *sm, cman_set members);
 

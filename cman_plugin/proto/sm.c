@@ -135,6 +135,17 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	return off;
 }
 
+/*
+ * On a member, adopt the next step of an interrupted nodelist change (safety.rst, T6). Store the
+ * nodelist at once, because it may describe the fence devices that are needed to regain quorum.
+ */
+static void sm_adopt_next_step(struct cman_sm *sm, const struct cman_nodelist *nodes)
+{
+	sm_set_nodelist(sm, nodes);
+	sm_request_nodelist_store(sm);
+	cman_recover_nodelist_changed(sm);
+}
+
 static void sm_handle_reconfig(struct cman_sm *sm, const struct cman_event *event)
 {
 	const struct cman_nodelist *forced;
@@ -171,15 +182,26 @@ static void sm_install_view(struct cman_sm *sm)
 		cman_leave_handle_own_removal(sm);
 }
 
-/* Apply the decision for the next slot, which is a batch of messages or a view. */
+/* True if the view in sm->next has another joint nodelist of the version that this node adopted. */
+static bool next_view_has_rival_nodelist(const struct cman_sm *sm)
+{
+	return cman_is_joint_config(&sm->config.nodes) &&
+	       sm->next.nodes.version == sm->config.nodes.version &&
+	       !cman_next_view_has_our_nodelist(sm);
+}
+
+/*
+ * Apply the decision for the next slot, which is a batch of messages or a view. Leave the cluster
+ * if the view conflicts with a nodelist that was forced or adopted.
+ */
 static void sm_apply_decision(struct cman_sm *sm, const struct cman_decision *decided)
 {
 	if (decided->value[0] == CMAN_VALUE_BATCH)
 		cman_agreed_deliver_batch(sm, decided->value, decided->len);
 	else if (!cman_value_decode_and_validate(sm, decided->generation, decided->value,
-						 decided->len))
+						 decided->len) && !next_view_has_rival_nodelist(sm))
 		sm_install_view(sm);
-	else	/* The view has a node that is not in our forced nodelist, so leave the cluster. */
+	else
 		cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
@@ -274,7 +296,10 @@ static enum cman_drop sm_recv_nodelist(struct cman_sm *sm, const struct cman_msg
 	const struct cman_nodelist *nodes = NULL;
 	enum cman_drop drop = cman_reconfig_recv_nodelist(sm, msg, &nodes);
 
-	sm_adopt_nodelist(sm, nodes);
+	if (nodes && !nodes->forced && sm->role == CMAN_ROLE_MEMBER)
+		sm_adopt_next_step(sm, nodes);
+	else
+		sm_adopt_nodelist(sm, nodes);
 	return drop;
 }
 
@@ -440,7 +465,7 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 		cman_consensus_tick(sm);
 		cman_agreed_tick(sm);
 		cman_leave_tick(sm);
-		if (cman_nodelist_mismatch_blocks_quorum(sm)) {
+		if (cman_reconfig_tick(sm)) {
 			cman_log(sm, CMAN_LOG_OUTDATED, sm->self, 0, 0);
 			cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 		}
@@ -585,7 +610,7 @@ static void sm_send_hello(struct cman_sm *sm)
 							    cman_find_unknown_node_seen_locally(sm);
 	msg.progress_age_ms = (u32)min_t(u64, sm->progress_age_ms, ~0U);
 	msg.options = sm->options;
-	msg.stored = sm->reconfig.stored;
+	msg.stored = cman_reconfig_stored_version_to_report(sm);
 	msg.version = sm->config.nodes.version;
 	msg.origin = cman_initial_nodelist_digest(sm);
 	cman_send(sm, sm->all, &msg);

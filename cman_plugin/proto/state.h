@@ -43,6 +43,7 @@ struct cman_track {
 	u64 stored;
 	enum cman_role role;
 	bool stalled;
+	bool witness;
 	u32 heartbeat_ms;
 	u32 dead_threshold;
 	enum cman_option mismatch;
@@ -278,7 +279,9 @@ struct cman_reconfig {
 	 * nodes.
 	 */
 	struct cman_nodelist requested;
+	u64 since_ms;		/* when a change to the version of @requested was first requested */
 	u64 until_ms;		/* when @requested expires */
+	u64 mismatch_ms;	/* since when a peer's nodelist has blocked quorum, or 0 */
 	struct cman_nodelist scratch;
 };
 

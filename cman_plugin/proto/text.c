@@ -95,6 +95,7 @@ void cman_format_quorum(const struct cman_config *config,
 {
 	u32 have = action->quorate.have, need = action->quorate.need;
 	char silent[128];
+	size_t used;
 
 	switch (action->quorate.reason) {
 	case CMAN_Q_OK:
@@ -102,9 +103,14 @@ void cman_format_quorum(const struct cman_config *config,
 		break;
 	case CMAN_Q_VOTES:
 		cman_format_node_refs(config, action->quorate.silent, silent, sizeof(silent));
-		scnprintf(text, len, "%u of %u required votes are present%s%s", have, need,
-			  action->quorate.silent ? "; unreachable: " : "",
-			  action->quorate.silent ? silent : "");
+		if (cman_is_joint_config(&config->nodes))
+			used = scnprintf(text, len,
+					 "an unfinished nodelist change needs a majority of both the old and the new votes");
+		else
+			used = scnprintf(text, len, "%u of %u required votes are present", have,
+					 need);
+		if (action->quorate.silent)
+			scnprintf(text + used, len - used, "; unreachable: %s", silent);
 		break;
 	case CMAN_Q_BEHIND:
 		scnprintf(text, len, "catching up with a newer view");
@@ -172,6 +178,16 @@ void cman_format_wait_status(const struct cman_config *config,
 	case CMAN_FORM_OUTDATED:
 		scnprintf(text, len,
 			  "not joining: quorum was forced, and the missing nodes might be running a second cluster; start or fence %s",
+			  set);
+		break;
+	case CMAN_FORM_SECOND_CLUSTER:
+		scnprintf(text, len,
+			  "not joining: quorum was forced here, but a cluster with the earlier nodelist is running on %s",
+			  set);
+		break;
+	case CMAN_FORM_UNFINISHED:
+		scnprintf(text, len,
+			  "not joining yet: the cluster needs more votes to finish an interrupted nodelist change; start %s",
 			  set);
 		break;
 	case CMAN_FORM_TIE:

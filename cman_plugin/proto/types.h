@@ -45,6 +45,7 @@
  * @tie_breaker: if true, half of the votes is a majority when it includes the tie-breaker's vote
  * @wait_for_all: form a cluster only when all configured nodes are present
  * @reboot_fences: true if the storage discards the queued I/O of a host that has rebooted
+ * @witness: true if this incarnation can never join a listener group, and so does no shared I/O
  * @hold_ms: if nonzero, extends the heartbeat timeout. Intended for a daemon that may restart, on a
  *           transport that reports failures itself with CMAN_EV_LOST.
  * @single_decision: make at most one decision per event, so that each can be checkpointed
@@ -71,6 +72,7 @@ struct cman_config {
 	bool tie_breaker;
 	bool wait_for_all;
 	bool reboot_fences;
+	bool witness;
 	u32 hold_ms;
 	bool single_decision;
 	bool discard_on_view_change;
@@ -219,6 +221,8 @@ enum cman_form_wait {
 	CMAN_FORM_TIE,		/* interrupted changes left conflicting joint nodelists */
 	CMAN_FORM_REMOVED,	/* this node was removed from the nodelist (safety.rst, T3) */
 	CMAN_FORM_OUTDATED,	/* a second cluster might be running (safety.rst, T5) */
+	CMAN_FORM_SECOND_CLUSTER, /* a cluster is running with the nodelist that was overridden */
+	CMAN_FORM_UNFINISHED,	/* the cluster lacks the votes to finish our nodelist change */
 };
 
 struct cman_wait_status {

@@ -107,12 +107,16 @@ enum cman_drop cman_packet_header_decode(struct cman_outer *outer, u64 cluster, 
 
 void cman_options_from_config(struct cman_options *options, const struct cman_config *config)
 {
+	/* Nodes can differ on two_node during a nodelist change, and must still admit each other. */
+	bool two_node = config->two_node && !cman_is_joint_config(&config->nodes);
+
 	options->nodelist_digest = config->nodelist_digest;
 	options->heartbeat_ms = config->heartbeat_ms;
 	options->dead_threshold = config->dead_threshold;
 	options->stall_ms = config->stall_ms;
 	options->formation_wait_ms = config->formation_wait_ms;
-	options->flags = (config->two_node ? CMAN_OPTF_TWO_NODE : 0) |
+	options->flags = (two_node ? CMAN_OPTF_TWO_NODE : 0) |
+			 (config->witness ? CMAN_OPTF_WITNESS : 0) |
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0) |
 			 (config->tie_breaker ? CMAN_OPTF_TIE_BREAKER : 0);
 }

@@ -130,6 +130,7 @@ struct cman_options {
 #define CMAN_OPTF_TWO_NODE	(1U << 0)
 #define CMAN_OPTF_REBOOT_FENCES	(1U << 1)
 #define CMAN_OPTF_TIE_BREAKER	(1U << 2)
+#define CMAN_OPTF_WITNESS	(1U << 3)	/* describes the sender, and need not match */
 
 void cman_options_from_config(struct cman_options *options, const struct cman_config *config);
 /* Return the first option that differs, or CMAN_OPT_NONE. */

@@ -212,6 +212,28 @@ static void quick_restart_needs_no_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_FAILED);
 }
 
+/* Reboot node 3, and return true if it rejoins without needing a fence. */
+static bool reboot_counts_as_fence(struct sm_world *w, bool witness)
+{
+	w->config.witness = witness;
+	w->nodes[0].nr_seen = 0;
+	sm_start_node(w, 2, w->nodes[2].load_id + 100);
+	sm_run_ticks(w, 30);
+	KUNIT_ASSERT_EQ(w->test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
+	return sm_require_action(w->test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0)
+		->action.query_admit.prev_fenced;
+}
+
+/* Only the previous incarnation knows that it did no I/O (safety.rst, S5). */
+static void reboot_needs_no_fence_only_from_witness_to_witness_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
+
+	KUNIT_EXPECT_FALSE(test, reboot_counts_as_fence(w, true));
+	KUNIT_EXPECT_TRUE(test, reboot_counts_as_fence(w, true));
+	KUNIT_EXPECT_FALSE(test, reboot_counts_as_fence(w, false));
+}
+
 /* If several hosts share a machine ID, a node needs a fence even after it has rebooted. */
 static void reboot_with_shared_machine_id_needs_fence_test(struct kunit *test)
 {
@@ -476,6 +498,7 @@ static struct kunit_case cman_join_cases[] = {
 	KUNIT_CASE(clone_of_live_member_cannot_join_test),
 	KUNIT_CASE(original_still_needs_fence_if_snapshot_clone_joins_test),
 	KUNIT_CASE(quick_restart_needs_no_fence_test),
+	KUNIT_CASE(reboot_needs_no_fence_only_from_witness_to_witness_test),
 	KUNIT_CASE(reboot_with_shared_machine_id_needs_fence_test),
 	KUNIT_CASE(join_is_refused_if_options_differ_test),
 	KUNIT_CASE(join_is_refused_if_tie_breaker_differs_test),

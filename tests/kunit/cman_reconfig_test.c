@@ -108,6 +108,110 @@ static void member_leaves_only_if_another_member_has_newer_nodelist_test(struct 
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_OUTDATED));
 }
 
+/* Returns nodelist @version (1 or 2) of a change that sets the failure timeout to @timeout_ms. */
+static struct cman_nodelist *timeout_change(struct sm_world *w, u64 version, u32 timeout_ms)
+{
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+	u32 i;
+
+	nodes->version = version;
+	nodes->origin = w->config.nodelist_digest;
+	nodes->failure_timeout_ms = timeout_ms;
+	for (i = 0; i < nodes->nr; i++)
+		nodes->node[i].old_votes = version == 1 ? nodes->node[i].votes : 0;
+	return nodes;
+}
+
+/* Send @nodes from node 2 to node 1. Returns the version of node 1's nodelist afterwards. */
+static u64 offer_nodelist(struct sm_world *w, u8 type, const struct cman_nodelist *nodes)
+{
+	u8 value[256];
+	struct cman_writer put = { .p = value, .max = sizeof(value) };
+	struct cman_msg msg = { .type = type, .value = value };
+
+	cman_nodelist_encode(&put, nodes);
+	msg.value_len = put.len;
+	sm_inject(w, 1, 0, &msg);
+	sm_flush_packets(w);
+	return nodelist_version(w, 0);
+}
+
+/* Node 1 is the last member. Node 2 has restarted with a joint nodelist, but cannot send it. */
+static struct sm_world *create_world_with_interrupted_change(struct kunit *test)
+{
+	struct sm_world *w = create_reconfig_world(test, 3);
+
+	w->drop_type = CMAN_MSG_NODELIST;
+	w->nodes[2].off = true;
+	w->config.nodes = *timeout_change(w, 1, 1100);
+	sm_start_node(w, 1, 555);
+	run_ticks(w, 2 * WAIT_TICKS);
+	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_MEMBER);
+	return w;
+}
+
+/* A member adopts only a decided nodelist that follows its view's (safety.rst, T6). */
+static void member_adopts_only_the_next_step_test(struct kunit *test)
+{
+	struct sm_world *w = create_world_with_interrupted_change(test);
+
+	KUNIT_EXPECT_EQ(test, offer_nodelist(w, CMAN_MSG_RECONFIG, timeout_change(w, 1, 1100)), 0);
+	KUNIT_EXPECT_EQ(test, offer_nodelist(w, CMAN_MSG_NODELIST, timeout_change(w, 2, 1100)), 0);
+	KUNIT_EXPECT_EQ(test, offer_nodelist(w, CMAN_MSG_NODELIST, timeout_change(w, 1, 1100)), 1);
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_STORE_NODELIST, 0));
+	KUNIT_EXPECT_EQ(test, offer_nodelist(w, CMAN_MSG_NODELIST, timeout_change(w, 2, 1100)), 1);
+}
+
+static void member_adopts_only_the_end_of_its_own_change_test(struct kunit *test)
+{
+	struct sm_world *w = create_reconfig_world(test, 3);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+
+	nodes->failure_timeout_ms = 1100;
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+	sm_run_ticks(w, WAIT_TICKS);
+	w->nodes[1].off = true;
+	sm_crash_node(w, 2, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, offer_nodelist(w, CMAN_MSG_NODELIST, timeout_change(w, 2, 1200)), 1);
+	KUNIT_EXPECT_EQ(test, offer_nodelist(w, CMAN_MSG_NODELIST, timeout_change(w, 2, 1100)), 2);
+}
+
+/* The missing members may have decided another joint nodelist of the same version. */
+static void adopted_nodelist_is_not_mistaken_for_its_rival_test(struct kunit *test)
+{
+	struct sm_world *w = create_world_with_interrupted_change(test);
+	struct cman_state *view = test_alloc(test, sizeof(*view));
+	struct cman_msg decide = { .type = CMAN_MSG_DECIDE, .value = w->nodes[2].sm->buf };
+	struct cman_sm *sm = w->nodes[0].sm;
+
+	KUNIT_ASSERT_EQ(test, offer_nodelist(w, CMAN_MSG_NODELIST, timeout_change(w, 1, 1100)), 1);
+	run_ticks(w, 2);
+	KUNIT_EXPECT_EQ(test, w->nodes[1].sm->detect.peers[0].other.stored, 1);
+
+	*view = sm->state;
+	view->generation++;
+	view->nodes = *timeout_change(w, 1, 1200);
+	decide.uuid = sm->state.uuid;
+	decide.generation = sm->state.generation;
+	decide.slot = sm->paxos.slot + 1;
+	decide.value_len = cman_view_encode(view, w->nodes[2].sm->buf, CMAN_VALUE_MAX);
+	sm_inject(w, 2, 0, &decide);
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_EVICTED, 0));
+	sm_flush_packets(w);
+}
+
+/* Node 3 is not suspect yet, but two of four votes would be no quorum. */
+static void change_does_not_start_just_after_a_failure_test(struct kunit *test)
+{
+	struct sm_world *w = create_reconfig_world(test, 3);
+
+	sm_crash_node(w, 2, 2);
+	KUNIT_ASSERT_EQ(test, set_node_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 0);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
+}
+
 static void deleted_node_gets_removal_notice_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 4);
@@ -376,6 +480,21 @@ static void two_node_applies_only_after_commit_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 1);
 }
 
+/* The heartbeats do not announce two_node meanwhile, because the previous release suspends it. */
+static void two_node_stays_in_effect_during_a_change_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 2, true);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+
+	run_ticks(w, 2);
+	nodes->two_node = true;
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+	sm_run_ticks(w, WAIT_TICKS);
+	KUNIT_ASSERT_EQ(test, nodelist_version(w, 0), 1);
+	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 1);
+	KUNIT_EXPECT_FALSE(test, w->nodes[0].sm->options.flags & CMAN_OPTF_TWO_NODE);
+}
+
 /* A node refuses a foreign nodelist, and also a view whose nodelist is older (safety.rst, T2). */
 static void foreign_or_older_nodelist_is_dropped_test(struct kunit *test)
 {
@@ -410,6 +529,10 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(longer_failure_timeout_extends_discovery_test),
 	KUNIT_CASE(joint_nodelist_needs_matching_old_votes_test),
 	KUNIT_CASE(member_leaves_only_if_another_member_has_newer_nodelist_test),
+	KUNIT_CASE(member_adopts_only_the_next_step_test),
+	KUNIT_CASE(member_adopts_only_the_end_of_its_own_change_test),
+	KUNIT_CASE(adopted_nodelist_is_not_mistaken_for_its_rival_test),
+	KUNIT_CASE(change_does_not_start_just_after_a_failure_test),
 	KUNIT_CASE(deleted_node_gets_removal_notice_test),
 	KUNIT_CASE(replies_to_deleted_node_are_rate_limited_test),
 	KUNIT_CASE(cluster_of_deleted_nodes_blocks_formation_test),
@@ -421,6 +544,7 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(change_waits_until_nodelist_is_stored_test),
 	KUNIT_CASE(node_must_be_removed_before_tombstone_test),
 	KUNIT_CASE(two_node_applies_only_after_commit_test),
+	KUNIT_CASE(two_node_stays_in_effect_during_a_change_test),
 	KUNIT_CASE(foreign_or_older_nodelist_is_dropped_test),
 	{}
 };

@@ -18,6 +18,7 @@
 #include <linux/module.h>
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
+#include <vcs_private.h>
 
 #include "core/event.h"
 #include "core/subsys.h"
@@ -64,6 +65,14 @@ static void listener_free_private_state(struct vcs_listener *listener)
 	vcs_listener_state_put(st);
 }
 
+void vcs_allow_only_observers(struct vcs_cluster *cluster)
+{
+	mutex_lock(&cluster->lock);
+	cluster->listeners->only_observers = true;
+	mutex_unlock(&cluster->lock);
+}
+EXPORT_SYMBOL_GPL(vcs_allow_only_observers);
+
 static int listener_check_can_attach_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
@@ -77,6 +86,9 @@ static int listener_check_can_attach_locked(struct vcs_listener_state *st)
 		return 0;
 	if (cluster->provider && !vcs_supports_agreed_msgs(cluster))
 		return -EOPNOTSUPP;
+	/* The other members assume that a witness has no I/O to fence (safety.rst, S5). */
+	if (cluster->listeners->only_observers)
+		return -EROFS;
 	if (st->self_fence &&
 	    (cluster->options.on_eviction == VCS_ON_EVICTION_STOP || !cluster->may_reboot))
 		return -EPERM;

@@ -233,6 +233,8 @@ static const char *listener_rejection_text(int error)
 		return REASON_CANNOT_REBOOT;
 	case -EACCES:
 		return REASON_JOINED_BY_PARAM;
+	case -EROFS:
+		return "this node joined as a witness, which cannot use shared resources";
 	case -EOPNOTSUPP:
 		return "the provider supports only observers";
 	default:

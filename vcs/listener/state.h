@@ -118,6 +118,7 @@ struct vcs_listeners {
 	struct list_head list;		/* sorted by name */
 	u32 nr_registered;		/* total number of registrations so far */
 	u32 nr_stateful;		/* number of listeners on @list, excluding observers */
+	bool only_observers;		/* this node is a witness; set before the first view */
 	/*
 	 * For each of GROUP_JOIN, GROUP_LEAVE and GROUP_STEPS: the view generation in which this
 	 * node sent a message that is still undelivered, or 0 if there is none.
