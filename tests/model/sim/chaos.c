@@ -91,8 +91,12 @@ static void choose_scenario(struct sim *sim)
 		sim_lone_node_setup(sim);
 	if (sim_is_switch_restart_seed(sim))
 		sim_switch_restart_setup(sim);
-	if (sim->reconfig)
+	if (sim->power_cuts)
+		sim_power_cut_setup(sim);
+	else if (sim->reconfig)
 		sim_reconfig_setup(sim);
+	if (sim->witness && !sim->power_cuts && sim->n > 2 && !sim->scripted && !sim->fault_free)
+		sim->witnesses = BIT_ULL(sim->n - 1);
 }
 
 static void init_machines(struct sim *sim)
@@ -105,7 +109,7 @@ static void init_machines(struct sim *sim)
 		sim->machines[i].inc = ~0U;
 		sim->machines[i].load_id = sim_random(sim) | 1;
 		memcpy(sim->machines[i].machine_id, id, VCS_MACHINE_ID_LEN);
-		if (sim->fault_free)
+		if (sim->fault_free || sim->power_cuts)
 			continue;
 		sim_schedule_event(sim, SIM_START, sim_random_below(sim, sim_chance(sim, 850) ?
 								    2000 : 15000))->node = i;
@@ -121,6 +125,8 @@ void sim_setup(struct sim *sim)
 	choose_fault_rates(sim);
 	choose_scenario(sim);
 	init_machines(sim);
+	if (sim->power_cuts)
+		return;
 	heal_at = 15000 + sim_random_below(sim, 25000);
 	if (!sim->heal_at)
 		sim->heal_at = heal_at;
@@ -274,6 +280,14 @@ static u64 expected_members(const struct sim *sim)
 	return sim->reconfig ? sim_machines_eligible_to_join(sim) : BIT_ULL(sim->n) - 1;
 }
 
+/* Returns true if @inc is writing or, if it is a witness, is a quorate member. */
+bool sim_is_in_service(const struct sim *sim, const struct sim_inc *inc)
+{
+	if (!inc || !inc->core->joined)
+		return false;
+	return sim->witnesses & BIT_ULL(inc->node) ? inc->core->quorate : inc->core->writing;
+}
+
 static bool has_converged(struct sim *sim)
 {
 	struct sim_inc *first = sim_current_incarnation(sim, __ffs64(expected_members(sim)));
@@ -282,7 +296,7 @@ static bool has_converged(struct sim *sim)
 	cman_for_each(i, expected_members(sim)) {
 		struct sim_inc *inc = sim_current_incarnation(sim, i);
 
-		if (!inc || !first || !inc->core->joined || !inc->core->writing ||
+		if (!first || !sim_is_in_service(sim, inc) ||
 		    inc->core->view.nr_members != hweight64(expected_members(sim)) ||
 		    cman_is_joint_config(&inc->nodelist) ||
 		    inc->nodelist.version != sim->newest.version ||
@@ -329,7 +343,7 @@ static void trace_core_state(struct sim *sim, const struct sim_inc *inc)
 
 #define NUM(v) ((unsigned long long)(v))
 
-static void trace_cluster_state(struct sim *sim)
+void sim_trace_cluster_state(struct sim *sim)
 {
 	u32 i;
 
@@ -380,7 +394,7 @@ bool sim_poll_convergence(struct sim *sim)
 		return true;
 	}
 	if (sim->now - since > (sim->converged ? DELIVERY_MS : CONVERGE_MS)) {
-		trace_cluster_state(sim);
+		sim_trace_cluster_state(sim);
 		model_fail(sim->converged ? "messages were not delivered in time" :
 			   "the cluster did not converge in time");
 	}

@@ -178,7 +178,8 @@ static void check_two_node_removal(struct sim *sim, const struct vcs_departed *d
 static void check_new_view(struct sim *sim, const struct sim_view *now,
 			   const struct cman_view *view)
 {
-	bool clean = view->generation > 1, two_node = sim->config.two_node;
+	bool two_node = sim->config.two_node && view->expected_votes == 2;
+	bool clean = view->generation > 1;
 	u32 i;
 
 	for (i = 0; i < view->nr_departed; i++) {
@@ -210,10 +211,9 @@ void sim_check_quorate(struct sim *sim, const struct sim_inc *inc)
 	}
 	model_cover("quorate with half of the votes",
 		    published->tie_breaker && votes < published->quorum);
-	/* The members also have quorum if they are a majority of a forced nodelist. */
-	if (!sim->config.two_node && !(sim->reconfig && inc->core->view.quorum == 1) &&
-	    !view->is_majority &&
-	    !(inc->nodelist.forced && sim_is_majority(sim, &inc->nodelist, machines)))
+	/* The members also have quorum if they are a majority of a forced or adopted nodelist. */
+	if (!(sim->reconfig ? published->quorum == 1 : sim->config.two_node) &&
+	    !view->is_majority && !sim_is_majority(sim, &inc->nodelist, machines))
 		model_fail("incarnation %u is quorate in a minority", inc->id);
 }
 

@@ -141,6 +141,9 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 	case SIM_STORE:
 		sim_nodelist_store(sim, inc);
 		break;
+	case SIM_POWER_CUT:
+		sim_power_cut_step(sim);
+		break;
 	case SIM_CHECK_PROGRESS:
 		break;
 	}
@@ -181,6 +184,17 @@ static void require_coverage(const struct sim *sim)
 	model_require_coverage("group recovery completed");
 	model_require_coverage("view");
 	model_require_coverage("fence");
+	if (sim->power_cuts) {
+		model_require_coverage("power cut of all nodes with different stored nodelists");
+		model_require_coverage("majority resumed");
+		model_require_coverage("member adopts a joint nodelist");
+		model_require_coverage("member adopts a final nodelist");
+		if (sim->witness)
+			model_require_coverage("resumed with a restarted witness");
+		else
+			model_require_coverage("one of two nodes continued during a change");
+		return;
+	}
 	model_require_coverage("takeover with a recovered value");
 	model_require_coverage("restart while still a member");
 	model_require_coverage("restart of all nodes");
@@ -231,6 +245,7 @@ static bool setup_simulation(void)
 {
 	u32 nodes = simulation.force_nodes;
 
+	simulation.reconfig |= simulation.power_cuts;
 	require_coverage(&simulation);
 	return !nodes || (nodes >= 2 && nodes <= SIM_NODES && !simulation.reconfig);
 }
@@ -249,6 +264,9 @@ int main(int argc, char **argv)
 		{ "links", "with --reconfig, also change links", &simulation.links, NULL },
 		{ "timeouts", "with --reconfig, also change the failure timeout",
 		  &simulation.timeouts, NULL },
+		{ "power-cuts", "cut the power during a nodelist change, and check liveness",
+		  &simulation.power_cuts, NULL },
+		{ "witness", "make one node a witness", &simulation.witness, NULL },
 		{ "nodes", "use this number of nodes", NULL, &simulation.force_nodes },
 		{ }
 	};

@@ -72,6 +72,7 @@ void sim_incarnation_start(struct sim *sim, u32 node)
 	memcpy(info.machine_id, machine->machine_id, VCS_MACHINE_ID_LEN);
 	memcpy(uuid.id, random, VCS_UUID_LEN);
 	config.nodeid = sim->config.nodes.node[node].nodeid;
+	config.witness = sim->witnesses & BIT_ULL(node);
 	sim_lone_node_set_nodelist(sim, node, &config);
 	cman_sm_init(inc->sm, &config, inc->incarnation, &info, &uuid, sim->now);
 	inc->nodelist = config.nodes;
@@ -235,6 +236,13 @@ static void queue_action(struct sim *sim, struct sim_inc *inc, const struct cman
 	sim_schedule_event(sim, SIM_WORK, work->due)->inc = inc->id;
 }
 
+static u32 store_delay_ms(struct sim *sim, const struct sim_inc *inc)
+{
+	bool slow = (sim->slow_disks & BIT_ULL(inc->node)) || sim_chance(sim, 150);
+
+	return 1 + sim_random_below(sim, slow ? 3000 : 30);
+}
+
 void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 {
 	struct cman_actions *actions = &sim->actions;
@@ -259,6 +267,10 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 	sim->steps++;
 	if (inc->sm->role != CMAN_ROLE_MEMBER && inc->sm->config.nodes.version != version)
 		model_cover("newer nodelist adopted", 1);
+	if (cman_nodelist_is_ahead_of_view(inc->sm) && !inc->sm->config.nodes.forced &&
+	    inc->sm->config.nodes.version != version)
+		model_cover(version % 2 ? "member adopts a final nodelist" :
+					  "member adopts a joint nodelist", 1);
 	if (sim->daemon)
 		sim_daemon_save_checkpoint(inc, &mark);
 	if (actions->overflow)
@@ -294,8 +306,7 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 				  (unsigned long long)action->log.b);
 			break;
 		case CMAN_ACT_STORE_NODELIST:
-			sim_schedule_event(sim, SIM_STORE, sim->now + 1 +
-					   sim_random_below(sim, sim_chance(sim, 150) ? 3000 : 30))
+			sim_schedule_event(sim, SIM_STORE, sim->now + store_delay_ms(sim, inc))
 				->inc = inc->id;
 			break;
 		default:
@@ -303,7 +314,8 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 		}
 	}
 	/* Sometimes crash a coordinator right after it has sent a proposal. */
-	if (proposes && !sim->healed && !sim->scripted && !sim->fault_free && sim_chance(sim, 4)) {
+	if (proposes && !sim->healed && !sim->scripted && !sim->fault_free && !sim->power_cuts &&
+	    sim_chance(sim, 4)) {
 		u32 node = inc->node;
 
 		sim_crash(sim, node);

@@ -312,7 +312,7 @@ static void request_random_change(struct sim *sim, struct sim_inc *inc)
 }
 
 /* A new host gets a copy of the nodelist once the change is complete. */
-static void provision_new_hosts(struct sim *sim)
+void sim_provision_new_hosts(struct sim *sim)
 {
 	u32 i;
 
@@ -696,7 +696,7 @@ void sim_reconfig_admin_step(struct sim *sim)
 	struct sim_inc *inc = sim_current_incarnation(sim, sim_random_below(sim, sim->n));
 
 	sim_schedule_event(sim, SIM_ADMIN, sim->now + 10 + sim_random_below(sim, 100));
-	provision_new_hosts(sim);
+	sim_provision_new_hosts(sim);
 	if (sim->fault_free) {
 		run_old_nodelist_scenario(sim);
 		return;

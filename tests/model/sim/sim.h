@@ -53,6 +53,7 @@ enum sim_type {
 	SIM_PORTS,		/* see switch_restart.c */
 	SIM_ADMIN,		/* see reconfig.c */
 	SIM_STORE,		/* a nodelist reaches the node's disk */
+	SIM_POWER_CUT,		/* see power_cut.c */
 };
 
 struct sim_event {
@@ -228,6 +229,10 @@ struct sim {
 	bool links;		/* --links: nodelist changes add and remove links */
 	bool timeouts;		/* --timeouts: nodelist changes set the failure timeout */
 	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
+	bool power_cuts;	/* --power-cuts; implies @reconfig */
+	bool witness;		/* --witness */
+	u64 witnesses;		/* the machines that have no listeners */
+	u64 slow_disks;		/* machines that take seconds to store a nodelist */
 	struct cman_nodelist newest;	/* the newest nodelist on any disk */
 	u64 majority_stored;	/* 1 + newest nodelist version that a majority has stored */
 	u64 disaster_ms;	/* time of the last majority loss or forced nodelist */
@@ -370,6 +375,8 @@ void sim_inject_next_fault(struct sim *sim);
 void sim_stop_faults(struct sim *sim);
 void sim_cut_links(struct sim *sim, u64 from, u64 to);
 void sim_restore_links(struct sim *sim);
+bool sim_is_in_service(const struct sim *sim, const struct sim_inc *inc);
+void sim_trace_cluster_state(struct sim *sim);
 bool sim_poll_convergence(struct sim *sim);
 
 /* adversary.c */
@@ -400,12 +407,17 @@ bool sim_is_switch_restart_seed(const struct sim *sim);
 void sim_switch_restart_setup(struct sim *sim);
 void sim_switch_set_ports(struct sim *sim, u64 ports);
 
+/* power_cut.c */
+void sim_power_cut_setup(struct sim *sim);
+void sim_power_cut_step(struct sim *sim);
+
 /* reconfig.c */
 void sim_reconfig_setup(struct sim *sim);
 bool sim_nodelist_load(const struct sim *sim, u32 node, struct cman_config *config);
 void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc);
 bool sim_recv_removal_notice(struct sim *sim, struct sim_inc *inc, const struct sim_event *packet);
 void sim_reconfig_admin_step(struct sim *sim);
+void sim_provision_new_hosts(struct sim *sim);
 void sim_nodelist_store(struct sim *sim, struct sim_inc *inc);
 void sim_nodelist_report_stored(struct sim *sim, struct sim_inc *inc);
 u64 sim_machines_eligible_to_join(const struct sim *sim);
