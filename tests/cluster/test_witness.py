@@ -112,25 +112,59 @@ def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
     filesystem.mount(*STORAGE_NODES)
 
 
-@pytest.mark.slow
-def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
-    """A witness with GFS2 mounted could write, so recovery must wait for its fence and say why."""
+def test_witness_cannot_use_shared_resources(lab):
+    """The members do not fence a witness that has rebooted, so it must never write."""
     cluster, filesystem = start_with_witness(lab)
     filesystem.unmount(2)
     gfs2.start_dlmd(cluster, WITNESS)
-    filesystem.mount(WITNESS)
+    assert lab.hosts[WITNESS].try_run('mkdir /tmp/mnt && mount -t gfs2 /dev/shared /tmp/mnt')[0], \
+        'the witness has mounted GFS2'
+    lab.wait_for('this node joined as a witness', WITNESS)
+    filesystem.write_on_all([1])
+
+
+@pytest.mark.slow
+def test_node_that_is_declared_a_witness_while_it_writes_is_never_assumed_to_be_off(lab):
+    cluster = configuration.start_cluster(lab)
+    gfs2.start_dlmd(cluster)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount(1, WITNESS)
+    fence_conf = configuration.fence_conf(*STORAGE_NODES) + f'[node {WITNESS}]\nwitness = 1\n'
+    for host in lab.hosts.values():
+        configuration.install(host, {configuration.FENCE_CONF: fence_conf})
     cluster[1].vcsctl_must_fail('check', 'is a witness, but is a member of group dlm')
     cluster[1].vcsctl_must_fail('node set lab node3 fence', 'node3 cannot become a witness')
 
     filesystem.write_on_all([WITNESS])
+    lab.run_on_all('exec sync')
     lab.hosts[WITNESS].kill()
     writer = filesystem.start_writer(1, 'survivor', 'shared', count=3)
-    configuration.wait_output(lab.hosts[1], 'status', 'last attempt')
-    assert 'witness' in cluster[1].vcsctl('status')[1]
+    boot_and_start_unit(cluster, WITNESS)
+    lab.sleep(10)
+    assert 'a witness cannot be fenced' in cluster[1].vcsctl('status')[1]
     assert not filesystem.synced_writes('survivor')
-    lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
+    lab.hosts[WITNESS].kill()
+    lab.poll(lambda: not cluster[1].vcsctl('fence confirm lab node3 --yes', 120)[0],
+             what='the confirmation to be accepted')
     writer.result()
     filesystem.verify_synced_writes(1)
+    assert not fence_attempts(lab, WITNESS)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize('booted', [[WITNESS], [WITNESS, 2]], ids=['alone', 'with-node-2'])
+def test_cluster_resumes_if_the_witness_restarts_while_a_storage_node_is_down(lab, booted):
+    cluster, filesystem = start_with_witness(lab)
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    cluster.wait_fenced(2, since)
+    filesystem.write_on_all([1])
+    lab.hosts[WITNESS].kill()
+    configuration.wait_output(lab.hosts[1], 'status', 'NOT quorate')
+    boot_and_start_unit(cluster, *booted)
+    configuration.wait_output(lab.hosts[1], 'status', 'member, quorate')
+    filesystem.write_on_all([1])
     assert not fence_attempts(lab, WITNESS)
 
 
@@ -175,25 +209,13 @@ def test_cluster_recovers_after_the_witness_and_a_storage_node_fail_together(lab
     since = lab.cursor()
     for nodeid in 2, WITNESS:
         lab.hosts[nodeid].kill()
-    configuration.wait_output(lab.hosts[1], 'status',
-                              'if the witness node3 has crashed, keep it powered off')
     boot_and_start_unit(cluster, 2, WITNESS)
+    # Node 2 has rebooted, but must still be fenced.
     cluster.wait_fenced(2, since)
     boot_and_start_unit(cluster, 2)
-    configuration.wait_output(lab.hosts[1], 'status',
-                              'cannot be fenced: power it off and run "vcsctl fence confirm"')
-
-    lab.hosts[WITNESS].kill()
-    # Two confirmations are needed: one for the incarnation that was a member, and one for all later
-    # incarnations.
-    for reason in 'to remove the node', 'for the remaining members':
-        configuration.wait_output(lab.hosts[1], 'fence list -j', reason)
-        lab.poll(lambda: not cluster[1].vcsctl('fence confirm lab node3 --yes', 120)[0],
-                 what='the confirmation to be accepted')
-    configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
-    filesystem.write_on_all([1])
-    boot_and_start_unit(cluster, WITNESS)
     cluster.wait_members(lab.nodeids)
+    filesystem.write_on_all([1])
+    assert not fence_attempts(lab, WITNESS)
 
 
 @pytest.mark.slow

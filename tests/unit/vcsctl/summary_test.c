@@ -181,6 +181,28 @@ static void fence_confirm_is_not_advised_if_node_sends_packets(void **state)
 	assert_null(strstr(output, "fence confirm"));
 }
 
+#define HEARD	"'votes': 1, 'links': [{'link_state': 'up'}]"
+
+static void network_is_not_blamed_if_heartbeats_arrive(void **state)
+{
+	set_peer_fields(HEARD);
+	print_summary(JOINING);
+	assert_output_has("heartbeats arrive from node2, so the network works");
+	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 3, 'quorum': 2}");
+	assert_output_has("heartbeats arrive from node2, so the network works");
+	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 5, 'quorum': 3}");
+	assert_output_has("quorum force");
+}
+
+static void forced_quorum_is_not_advised_during_a_change(void **state)
+{
+	summary.change_unfinished = true;
+	set_peer_fields("'responds_to_ping': false");
+	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 3, 'quorum': 2}");
+	assert_output_has("start node2, so that the members can finish the nodelist change");
+	assert_null(strstr(output, "quorum force"));
+}
+
 static void refused_join_is_shown_with_its_age(void **state)
 {
 	char peer[128];
@@ -369,6 +391,10 @@ int main(void)
 		cmocka_unit_test_teardown(inquorate_status_counts_only_reachable_votes,
 					  reset_summary),
 		cmocka_unit_test_teardown(quorum_advice_depends_on_the_provider, reset_summary),
+		cmocka_unit_test_teardown(network_is_not_blamed_if_heartbeats_arrive,
+					  reset_summary),
+		cmocka_unit_test_teardown(forced_quorum_is_not_advised_during_a_change,
+					  reset_summary),
 		cmocka_unit_test_teardown(refused_join_is_shown_with_its_age, reset_summary),
 		cmocka_unit_test_teardown(vote_count_is_hidden_if_it_contradicts_quorum_loss,
 					  reset_summary),

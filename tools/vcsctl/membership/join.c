@@ -256,6 +256,8 @@ static void explain_join_timeout(struct vcsctl *ctl, const struct join_request *
 #define MACHINE_ID	"/etc/machine-id"
 /* Internal result: retry the join, because the cluster lost quorum while admitting this node. */
 #define JOIN_AGAIN	256
+/* Internal result: retry the join without witness=1. */
+#define JOIN_NO_WITNESS	257
 #define JOIN_ATTEMPTS	3
 
 void join_add_options(const struct vcsctl *ctl, struct join_request *join, const char *options)
@@ -324,9 +326,10 @@ static int check_join_result(const json_t *update, const void *arg)
 	const char *reason = vcs_json_str(update, "reason");
 	const char *state = vcs_json_str(update, "state");
 	int error = vcs_json_int(update, "error");
-	const char *where = config_error_location(arg, reason);
+	const struct join_request *join = arg;
+	const char *where = config_error_location(join, reason);
 	int code = error == -EPERM ? VCSCTL_DENIED :
-		   is_config_error(arg, -error) ? VCSCTL_USAGE : VCSCTL_ERROR;
+		   is_config_error(join, -error) ? VCSCTL_USAGE : VCSCTL_ERROR;
 
 	if (vcs_json_true(update, "quorate"))
 		return VCSCTL_OK;
@@ -339,6 +342,8 @@ static int check_join_result(const json_t *update, const void *arg)
 				   vcsctl_saved_attr_text(VCS_A_PROVIDER));
 	if (error == -ESTALE)
 		return JOIN_AGAIN;
+	if (error == -EINVAL && join->witness)
+		return JOIN_NO_WITNESS;
 	if (*reason && error)
 		return vcsctl_fail(code, "%sjoin failed: %s (%s)",
 				   where, reason,
@@ -415,6 +420,8 @@ static int send_join(struct vcsctl *ctl, const struct join_request *join, bool *
 	if (!vcs_client_call(ctl->client, NULL, NULL))
 		return VCSCTL_OK;
 	e = vcs_client_error(ctl->client);
+	if (e->err == EEXIST && join->witness)
+		return JOIN_NO_WITNESS;
 	*already_joined = e->err == EALREADY || e->err == EEXIST;
 	return e->err == EALREADY ? VCSCTL_OK : report_join_error(join, e);
 }
@@ -451,6 +458,27 @@ static int send_join_and_wait(struct vcsctl *ctl, const struct join_request *joi
 
 	ret = send_join(ctl, join, &spec.check_first);
 	return join->wait && !ret ? vcsctl_wait(ctl, &spec) : ret;
+}
+
+/*
+ * A witness can also run as an ordinary node, which must be fenced after a crash. It does so if it
+ * is already joined that way, or if the modules of the previous release, which do not know the
+ * option, are still loaded. Any other error recurs in the second attempt, and is reported then.
+ */
+static int try_join(struct vcsctl *ctl, struct join_request *join)
+{
+	size_t len = strlen(join->options);
+	int ret;
+
+	if (!join->witness)
+		return send_join_and_wait(ctl, join);
+	join_add_options(ctl, join, "witness=1");
+	ret = send_join_and_wait(ctl, join);
+	join->options[len] = '\0';
+	if (ret != JOIN_NO_WITNESS)
+		return ret;
+	join->witness = false;
+	return send_join_and_wait(ctl, join);
 }
 
 /* Print a "refused" log entry as soon as it arrives, instead of after the join times out. */
@@ -553,7 +581,7 @@ int join_run(struct vcsctl *ctl, struct join_request *join)
 	if (join->wait)
 		vcsctl_subscribe(ctl);
 	do
-		ret = send_join_and_wait(ctl, join);
+		ret = try_join(ctl, join);
 	while (ret == JOIN_AGAIN && ++attempts < JOIN_ATTEMPTS);
 	if (ret == JOIN_AGAIN)
 		ret = vcsctl_fail(VCSCTL_ERROR,

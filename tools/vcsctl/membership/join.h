@@ -24,6 +24,8 @@ struct join_request {
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *join);
 	/* If true, succeed even if this node has already joined with different options. */
 	bool adopt_existing;
+	/* If true, add the option witness=1, unless the kernel rejects the join with it. */
+	bool witness;
 };
 
 /* Append comma-separated options. Exits if they do not fit. */

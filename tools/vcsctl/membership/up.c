@@ -235,6 +235,7 @@ static void join_request_init_from_conf(const struct vcsctl *ctl, struct join_re
 	if (self) {
 		snprintf(option, sizeof(option), "nodeid=%u", self->nodeid);
 		join_add_options(ctl, join, option);
+		join->witness = !conf->disks && conf_node_is_witness(conf, self->nodeid);
 	}
 	for (i = 0; i < conf->nr_options; i++)
 		join_add_options(ctl, join, conf->options[i].text);

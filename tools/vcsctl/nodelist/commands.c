@@ -644,8 +644,9 @@ static void print_fence_devices(struct change *change, uint32_t nodeid)
 	size_t i, j;
 
 	if (conf_node_is_witness(&change->conf, nodeid))
-		change_printf(change, "%s is now a witness, and has no fence device.\n",
-			      get_node_label(change, nodeid));
+		change_printf(change,
+			      "%s is now a witness, and has no fence device. Restart vcs@%s on it.\n",
+			      get_node_label(change, nodeid), change->conf.cluster);
 	else
 		change_printf(change,
 			      "All members now fence %s with the settings from this node:\n",

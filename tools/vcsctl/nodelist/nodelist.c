@@ -459,6 +459,13 @@ static int check_members_stored_nodelist(struct change *change)
 	return VCSCTL_OK;
 }
 
+static int fail_for_lack_of_peer(const struct change *change, int code)
+{
+	return vcsctl_fail(code,
+			   "both nodes of %s are needed to change the nodelist; start the other node. If that node is permanently lost, see \"vcsctl node remove -h\"",
+			   change->conf.cluster);
+}
+
 static int submit_nodelist(struct change *change, struct nodelist *next)
 {
 	const struct vcs_error *e = vcs_client_error(change->ctl->client);
@@ -490,6 +497,8 @@ static int submit_nodelist(struct change *change, struct nodelist *next)
 	case ENOTCONN:
 		if (now_ms() - change->start_ms < CHANGE_QUORUM_WAIT_MS)
 			return CHANGE_RETRY;
+		if (cur->two_node)
+			return fail_for_lack_of_peer(change, VCSCTL_INQUORATE);
 		return vcsctl_fail(VCSCTL_INQUORATE,
 				   "%s is not quorate, so the nodelist cannot be changed; start more nodes. If the missing nodes are powered off, see \"vcsctl quorum force -h\". If they are permanently lost, see \"vcsctl node remove -h\"",
 				   change->conf.cluster);
@@ -503,11 +512,8 @@ static int submit_nodelist(struct change *change, struct nodelist *next)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "too few of the remaining nodes are online; start the offline nodes. If those are lost too, name all lost nodes in a single \"vcsctl %s\" command",
 					   change->ctl->cmd->name);
-		if (!cur->two_node)
-			return vcsctl_fail_error(e);
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "both nodes of %s are needed to change the nodelist; start the other node. If that node is permanently lost, see \"vcsctl node remove -h\"",
-				   change->conf.cluster);
+		return cur->two_node ? fail_for_lack_of_peer(change, VCSCTL_ERROR) :
+				       vcsctl_fail_error(e);
 	default:
 		return vcsctl_fail_error(e);
 	}
@@ -523,6 +529,10 @@ static int nodelist_change_try_apply(struct change *change, change_edit_fn edit,
 		 "the members have not agreed on the nodelist change; see \"vcsctl status %s\"",
 		 change->conf.cluster);
 	if (nodelist_change_in_progress(cur) && !change->force) {
+		if (cur->two_node)
+			snprintf(change->wait_reason, sizeof(change->wait_reason),
+				 "a nodelist change is unfinished until both nodes are members; see \"vcsctl status %s\"",
+				 change->conf.cluster);
 		check_members_stored_nodelist(change);
 		return CHANGE_RETRY;
 	}
@@ -559,12 +569,13 @@ static int nodelist_change_try_apply(struct change *change, change_edit_fn edit,
 	return ret;
 }
 
-/* The kernel suspends two_node while a change is in progress. Returns a suffix for a message. */
-static const char *two_node_warning(const struct nodelist *nodelist)
+/* NAME.conf is not rewritten during a change, so it still describes the old nodelist. */
+bool change_suspends_two_node(const struct change *change)
 {
-	if (!nodelist->two_node || !nodelist_change_in_progress(nodelist))
-		return "";
-	return ". Until the change is complete, the cluster stops if either node fails";
+	for (size_t i = 0; i < change->conf.nr_options; i++)
+		if (!strcmp(change->conf.options[i].text, "two_node=1"))
+			return false;
+	return change->nodelist.two_node && nodelist_change_in_progress(&change->nodelist);
 }
 
 int nodelist_change_apply(struct change *change, change_edit_fn edit, void *arg)
@@ -579,7 +590,8 @@ int nodelist_change_apply(struct change *change, change_edit_fn edit, void *arg)
 			return vcsctl_fail(VCSCTL_TIMEOUT,
 					   "timed out: %s. Once the cause is resolved, run this command again%s",
 					   change->wait_reason,
-					   two_node_warning(&change->nodelist));
+					   !change_suspends_two_node(change) ? "" :
+					   ". Until the change is complete, the cluster stops if either node fails");
 		if (!reported && now_ms() - change->start_ms > CHANGE_PROGRESS_MS) {
 			fprintf(stderr, "waiting up to %d s: %s\n", CHANGE_TIMEOUT_S,
 				change->wait_reason);

@@ -129,6 +129,8 @@ int nodelist_change_end(struct change *change, int ret);
 uint32_t resolve_node_or_exit(struct change *change, const char *name);
 /* Returns the node's name for messages; see node_label(). */
 const char *get_node_label(const struct change *change, uint32_t nodeid);
+/* True if a change to two_node is unfinished, so that the cluster still needs both nodes. */
+bool change_suspends_two_node(const struct change *change);
 bool node_is_in_view(struct change *change, uint32_t nodeid);
 /*
  * Read the fence.conf sections of @nodeid with fence_sections_export(). Fails if the local

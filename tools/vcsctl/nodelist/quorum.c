@@ -257,8 +257,7 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s is already quorate, so there is no need to force quorum; if it is waiting for a node to be fenced, see \"vcsctl fence confirm -h\"",
 				   cluster);
-	/* The kernel suspends two_node during a change, so a fence would not restore quorum. */
-	if (change->nodelist.two_node && nodelist_change_in_progress(&change->nodelist))
+	if (change_suspends_two_node(change))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s needs both of its nodes until a change of its nodelist is complete. Start the other node or, if it cannot return, remove it; see --powered-off in \"vcsctl node remove -h\"",
 				   cluster);

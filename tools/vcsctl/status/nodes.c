@@ -339,7 +339,7 @@ void nodes_ping_missing(json_t *nodes)
 	if (!probes || !targets.nodes)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	json_array_foreach(nodes, i, node)
-		if (!vcs_json_true(node, "local") && !node_is_online(node) &&
+		if (!vcs_json_true(node, "local") && !node_is_running(node) &&
 		    ping_target_init(&targets.nodes[i], node))
 			probes[i].size = ICMP_PING_BYTES;
 	if (!icmp_probe_nodes(&targets, probes))
@@ -349,24 +349,6 @@ void nodes_ping_missing(json_t *nodes)
 						    json_boolean(probes[i].replied));
 	free(targets.nodes);
 	free(probes);
-}
-
-uint32_t nodes_find_suspect_witness(const json_t *nodes, const char *cluster)
-{
-	struct conf conf = {};
-	uint32_t nodeid = 0;
-	const json_t *node;
-	size_t i;
-
-	if (conf_name_is_reserved(cluster))
-		return 0;
-	conf_locate(&conf, cluster);
-	json_array_foreach(nodes, i, node)
-		if (!strcmp(vcs_json_str(node, "node_state"), "suspect") &&
-		    conf_node_is_witness(&conf, vcs_json_int(node, "nodeid")))
-			nodeid = vcs_json_int(node, "nodeid");
-	conf_free(&conf);
-	return nodeid;
 }
 
 /* Returns the node's fence state as a message suffix, or "" if it did not need fencing. */

@@ -17,6 +17,7 @@
 #include "vcsctl/guest.h"
 #include "vcsctl/module.h"
 #include "vcsctl/node_name.h"
+#include "vcsctl/nodelist/nodelist.h"
 #include "summary.h"
 
 #define GUESTD_TIMEOUT_S	2
@@ -149,6 +150,16 @@ static bool cluster_may_wait_for_missing_node(const struct summary *s)
 	return cluster_in_state(s->cluster, "joining") || is_inquorate_member(s->cluster);
 }
 
+static bool nodelist_change_is_unfinished(struct vcsctl *ctl, const char *cluster)
+{
+	struct nodelist nodelist;
+	bool unfinished = !nodelist_get(ctl, cluster, &nodelist) &&
+			  nodelist_change_in_progress(&nodelist);
+
+	nodelist_free(&nodelist);
+	return unfinished;
+}
+
 /* Add derived fields, such as "filesystems", to @cluster. Print the status unless --json is set. */
 static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool verbose)
 {
@@ -178,9 +189,10 @@ static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool v
 		s.fence_daemon = fence_daemon_state();
 		s.dlmd_missing = dlmd_is_needed_but_stopped(cluster);
 		summary_collect_guests(&s, listeners);
-		if (cluster_may_wait_for_missing_node(&s))
+		if (cluster_may_wait_for_missing_node(&s)) {
 			nodes_ping_missing(s.nodes);
-		s.suspect_witness = nodes_find_suspect_witness(s.nodes, name);
+			s.change_unfinished = nodelist_change_is_unfinished(ctl, name);
+		}
 		summary_print(&s);
 	}
 	json_decref(s.guest_list);

@@ -186,20 +186,29 @@ static bool node_is_member_without_vote(const json_t *node)
 	return vcs_json_true(node, "in_view") && !vcs_json_int(node, "votes");
 }
 
-/* If any nodes satisfy @match, add a line with @text and their names to the "quorum" field. */
-static void print_quorum_note_for_nodes(const struct summary *s, const char *text,
-					bool (*match)(const json_t *node))
+/* Append the names of the nodes that satisfy @match. Returns false if there are none. */
+static bool append_matching_nodes(const struct summary *s, char *text,
+				  bool (*match)(const json_t *node))
 {
 	json_t *ids = json_array(), *node;
-	char names[FIELD_MAX] = "";
-	size_t i;
+	size_t i, nr;
 
 	json_array_foreach(s->nodes, i, node)
 		if (match(node))
 			json_array_append(ids, json_object_get(node, "nodeid"));
-	append_node_names(s, names, ids);
+	append_node_names(s, text, ids);
+	nr = json_array_size(ids);
 	json_decref(ids);
-	if (*names && cluster_in_state(s->cluster, "member"))
+	return nr;
+}
+
+/* If any nodes satisfy @match, add a line with @text and their names to the "quorum" field. */
+static void print_quorum_note_for_nodes(const struct summary *s, const char *text,
+					bool (*match)(const json_t *node))
+{
+	char names[FIELD_MAX] = "";
+
+	if (append_matching_nodes(s, names, match) && cluster_in_state(s->cluster, "member"))
 		print_field(s, "", "%s %s", text, names);
 }
 
@@ -693,6 +702,9 @@ static const char *command_to_start_without_nodes(const struct summary *s, const
 			return NULL;
 		margin -= 2 * vcs_json_int(node, "votes");
 	}
+	/* During a change, these votes are only one of the two counts that decide. */
+	if (s->change_unfinished)
+		return "node remove";
 	return margin > 0 || json_array_size(s->nodes) == 2 ? "fence confirm" : "quorum force";
 }
 
@@ -712,6 +724,75 @@ static bool advise_on_unreachable_nodes(const struct summary *s, char *text)
 			    override);
 	json_decref(ids);
 	return nr;
+}
+
+static bool node_is_heard_but_not_online(const json_t *node)
+{
+	return !vcs_json_true(node, "local") && !node_is_online(node) &&
+	       node_sends_heartbeats(node);
+}
+
+static bool node_is_silent(const json_t *node)
+{
+	return !vcs_json_true(node, "local") && !node_is_running(node);
+}
+
+static bool node_is_outdated_and_heard(const json_t *node)
+{
+	return vcs_json_true(node, "outdated") && node_is_heard_but_not_online(node);
+}
+
+static bool advise_on_heard_nodes(const struct summary *s, char *text)
+{
+	char heard[FIELD_MAX] = "", silent[FIELD_MAX] = "";
+
+	if (!append_matching_nodes(s, heard, node_is_heard_but_not_online))
+		return false;
+	text_append(text,
+		    "heartbeats arrive from %s, so the network works; if the wait does not end, ",
+		    heard);
+	if (append_matching_nodes(s, silent, node_is_silent))
+		text_append(text, "start %s, or ", silent);
+	text_append(text, "see \"vcsctl log\" on the running nodes");
+	return true;
+}
+
+/* A node that has forced quorum cannot join a cluster that the missing nodes have formed since. */
+static bool advise_on_second_cluster(const struct summary *s, char *text)
+{
+	const char *name = cluster_name(s);
+	char names[FIELD_MAX] = "";
+
+	if (append_matching_nodes(s, names, node_is_outdated_and_heard))
+		text_append(text,
+			    "quorum was forced without %s; run \"vcsctl status\" there. If it shows a quorate cluster, discard the forced quorum on this node: run \"systemctl stop vcs@%s\", delete " CONF_DIR "/%s.*, copy these files and fence.conf from a member, and run \"systemctl start vcs@%s\"",
+			    names, name, name, name);
+	return *names;
+}
+
+/* Quorum cannot be forced during every kind of change, but lost nodes can always be removed. */
+static bool advise_on_unfinished_change(const struct summary *s, char *text)
+{
+	char names[FIELD_MAX] = "";
+
+	if (s->change_unfinished && append_matching_nodes(s, names, node_is_silent))
+		text_append(text,
+			    "start %s, so that the members can finish the nodelist change; for a node that is permanently lost, see \"vcsctl node remove -h\"",
+			    names);
+	return *names;
+}
+
+/* Whether the nodes that are waiting to be admitted would restore quorum. */
+static bool heard_nodes_have_enough_votes(const struct summary *s)
+{
+	int64_t votes = vcs_json_int(s->cluster, "present_votes");
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(s->nodes, i, node)
+		if (node_is_heard_but_not_online(node))
+			votes += vcs_json_int(node, "votes");
+	return votes >= vcs_json_int(s->cluster, "quorum");
 }
 
 /*
@@ -736,13 +817,9 @@ static void advise_on_quorum(const struct summary *s, char *text)
 		text_append(text, "bring the missing nodes back; see \"corosync-quorumtool\"");
 	else if (strcmp(provider, "cman"))
 		text_append(text, "bring the missing nodes back");
-	else if (!advise_on_pingable_nodes(s, text))
+	else if (!advise_on_pingable_nodes(s, text) && !advise_on_unfinished_change(s, text) &&
+		 !(heard_nodes_have_enough_votes(s) && advise_on_heard_nodes(s, text)))
 		text_append(text, QUORUM_REMEDY);
-	/* The crashed incarnation must be fenced, which a running witness cannot be. */
-	if (s->suspect_witness)
-		text_append(text,
-			    "; but if the witness %s has crashed, keep it powered off until the cluster is quorate",
-			    node_label(s->ctl, cluster_name(s), s->suspect_witness));
 }
 
 static bool advise_start_fence_daemon(const struct summary *s, char *text)
@@ -796,7 +873,8 @@ static void advise_next_step(const struct summary *s, char *text)
 	if (advise_rejoin(s, text) || advise_on_pending_confirmations(s, text))
 		return;
 	if (cluster_in_state(c, "joining") &&
-	    (advise_on_unreachable_nodes(s, text) || advise_on_pingable_nodes(s, text)))
+	    (advise_on_second_cluster(s, text) || advise_on_unreachable_nodes(s, text) ||
+	     advise_on_pingable_nodes(s, text) || advise_on_heard_nodes(s, text)))
 		return;
 	if (is_inquorate_member(c))
 		advise_on_quorum(s, text);

@@ -26,7 +26,7 @@ struct summary {
 	bool dlmd_missing;	/* see dlmd_is_needed_but_stopped() */
 	/* How long the current wait has lasted, or -1 if that is unknown. */
 	int64_t waited_ms;
-	uint32_t suspect_witness;	/* node ID of a witness that is a suspect member, or 0 */
+	bool change_unfinished;	/* this node's nodelist is joint */
 	bool configured;	/* this host has a configuration file for the cluster */
 	bool module_missing;	/* vcs.ko is not installed for the running kernel */
 	bool unprivileged;	/* not run as root, so the link states cannot be read */
