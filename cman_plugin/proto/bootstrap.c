@@ -445,7 +445,8 @@ static cman_set members_with_older_nodelist(const struct cman_sm *sm)
 static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, cman_set found)
 {
 	struct cman_wait_status wait = { .unknown_nodeid = cman_find_any_unknown_node(sm) };
-	cman_set older = members_with_older_nodelist(sm), down = sm->eligible & ~cman_live_nodes(sm);
+	cman_set older = members_with_older_nodelist(sm);
+	cman_set down = sm->eligible & ~cman_live_nodes(sm);
 
 	if (cman_self_is_removed(sm) || cman_has_removal_notice(sm))
 		return (struct cman_wait_status){ .reason = CMAN_FORM_REMOVED };

@@ -107,7 +107,7 @@ enum cman_drop cman_packet_header_decode(struct cman_outer *outer, u64 cluster, 
 
 void cman_options_from_config(struct cman_options *options, const struct cman_config *config)
 {
-	/* Nodes can differ on two_node during a nodelist change, and must still admit each other. */
+	/* Nodes can differ on two_node during a change, and must still admit each other. */
 	bool two_node = config->two_node && !cman_is_joint_config(&config->nodes);
 
 	options->nodelist_digest = config->nodelist_digest;

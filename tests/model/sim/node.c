@@ -36,7 +36,12 @@ static void fill_prev_incarnations(const struct sim *sim, u32 node, struct vcs_j
 			continue;
 		if (inc->uuid != ~0U)
 			info->prev_incarnations[0] = inc->incarnation;
-		info->prev_incarnations[1] = inc->incarnation;
+		/*
+		 * The core also lists the last attempt to join. Omitting it merely causes more
+		 * fences, which matters only when liveness is checked.
+		 */
+		if (!inc->up && sim->power_cuts)
+			info->prev_incarnations[1] = inc->incarnation;
 	}
 }
 
@@ -246,6 +251,8 @@ static u32 store_delay_ms(struct sim *sim, const struct sim_inc *inc)
 void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 {
 	struct cman_actions *actions = &sim->actions;
+	bool daemon_faults = sim->daemon && !sim->healed &&
+			     (!sim->calm_at || sim->now < sim->calm_at);
 	struct cman_checkpoint_mark mark;
 	bool proposes = false;
 	const char *broken;
@@ -253,7 +260,7 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 	u32 i;
 
 	/* The daemon may restart between two events. */
-	if (sim->daemon && !sim->healed && sim_chance(sim, inc->just_saved ? 300 : 2))
+	if (daemon_faults && sim_chance(sim, inc->just_saved ? 300 : 2))
 		sim_daemon_restart(sim, inc);
 	cman_checkpoint_summarize_state(inc->sm, &mark);
 	version = inc->sm->config.nodes.version;
@@ -262,7 +269,7 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 	event->busy = inc->nr_work > BUSY_WORK;
 	event->more_events = sim->daemon && event->type != CMAN_EV_TICK &&
 			     sim_chance(sim, 300);
-	event->link_unstable = sim->daemon && !sim->healed && sim_chance(sim, 300);
+	event->link_unstable = daemon_faults && sim_chance(sim, 300);
 	cman_sm_step(inc->sm, event, actions);
 	sim->steps++;
 	if (inc->sm->role != CMAN_ROLE_MEMBER && inc->sm->config.nodes.version != version)

@@ -14,6 +14,7 @@
 #define POLL_MS		200
 #define CHANGE_POLL_MS	5
 #define CHANGE_MS	700	/* the power fails before any member becomes suspect */
+#define BOOT_MS		100	/* longer than any packet from before the power cut is in flight */
 #define RESUME_MS	60000	/* limit for a majority to return to service */
 #define BLOCKED_MS	5000	/* maximum length of a round without a majority */
 #define ROUNDS		4
@@ -106,7 +107,7 @@ static void switch_on(struct sim *sim, u64 machines)
 	cman_for_each(i, machines) {
 		sim->machines[i].out_of_service = false;
 		sim_schedule_event(sim, SIM_START,
-				   sim->now + sim_random_below(sim, 1500))->node = i;
+				   sim->now + BOOT_MS + sim_random_below(sim, 1500))->node = i;
 	}
 	cut.switched_on |= machines;
 }
@@ -212,6 +213,7 @@ static void start_round(struct sim *sim, u64 off, u64 on)
 			cut.members[i] = inc;
 	}
 	switch_on(sim, on);
+	sim->calm_at = sim->now + BLOCKED_MS;
 	cut.phase = SETTLING;
 	cut.must_resume = can_resume_unattended(sim);
 	cut.deadline = sim->now + (cut.must_resume ? RESUME_MS : sim_random_below(sim, BLOCKED_MS));

@@ -266,6 +266,7 @@ struct sim {
 	/* Fault injection. */
 	bool healed;
 	u64 heal_at;
+	u64 calm_at;		/* if set, when the faults of --daemon end */
 	u32 fence_fail;		/* fence failure rate, per mille */
 	u32 fence_min;		/* minimum duration of a fence, in ms */
 	u32 fence_ms;		/* maximum random addition to @fence_min */
