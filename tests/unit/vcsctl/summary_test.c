@@ -181,7 +181,7 @@ static void fence_confirm_is_not_advised_if_node_sends_packets(void **state)
 	assert_null(strstr(output, "fence confirm"));
 }
 
-#define HEARD	"'votes': 1, 'links': [{'link_state': 'up'}]"
+#define HEARD	"'votes': 1, 'responds_to_ping': true, 'links': [{'link_state': 'up'}]"
 
 static void network_is_not_blamed_if_heartbeats_arrive(void **state)
 {

@@ -339,7 +339,7 @@ void nodes_ping_missing(json_t *nodes)
 	if (!probes || !targets.nodes)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	json_array_foreach(nodes, i, node)
-		if (!vcs_json_true(node, "local") && !node_is_running(node) &&
+		if (!vcs_json_true(node, "local") && !node_is_online(node) &&
 		    ping_target_init(&targets.nodes[i], node))
 			probes[i].size = ICMP_PING_BYTES;
 	if (!icmp_probe_nodes(&targets, probes))

@@ -47,31 +47,13 @@ static inline bool node_is_online(const json_t *node)
 	return !strcmp(vcs_json_str(node, "node_state"), "member");
 }
 
-static inline bool link_is_in_state(const json_t *link, const char *state)
-{
-	return !strcmp(vcs_json_str(link, "link_state"), state);
-}
-
-/* The kernel knows the state of a node's links only while cluster packets arrive from that node. */
-static inline bool node_sends_heartbeats(const json_t *node)
-{
-	const json_t *link;
-	size_t i;
-
-	json_array_foreach(json_object_get(node, "links"), i, link)
-		if (link_is_in_state(link, "up") || link_is_in_state(link, "unstable"))
-			return true;
-	return false;
-}
-
 /*
  * Whether there is evidence that @node is running. Messages must never advise the administrator to
  * confirm the fence of such a node.
  */
 static inline bool node_is_running(const json_t *node)
 {
-	return node_is_online(node) || node_sends_heartbeats(node) ||
-	       vcs_json_true(node, "responds_to_ping");
+	return node_is_online(node) || vcs_json_true(node, "responds_to_ping");
 }
 
 /*
@@ -83,13 +65,18 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 /* Returns the first object in @nodes whose "nodeid" is @nodeid, or NULL. */
 json_t *nodes_find(const json_t *nodes, uint32_t nodeid);
 /*
- * Ping each remote node of @nodes that is not known to be running, and set its "responds_to_ping".
- * The key is not set if the ping cannot be sent, for example without root. Takes one second if any
- * node does not reply.
+ * Ping each of @nodes that is neither local nor online, and set its "responds_to_ping". The key is
+ * not set if the ping cannot be sent, for example without root. Takes one second if any node does
+ * not reply.
  */
 void nodes_ping_missing(json_t *nodes);
 /* Returns the links of all @nodes as one array, each with the "nodeid" and "name" of its node. */
 json_t *links_collect(const json_t *nodes);
+
+static inline bool link_is_in_state(const json_t *link, const char *state)
+{
+	return !strcmp(vcs_json_str(link, "link_state"), state);
+}
 
 static inline bool link_is_faulty(const json_t *link)
 {

@@ -656,14 +656,33 @@ static bool advise_on_pending_confirmations(const struct summary *s, char *text)
 	return nr;
 }
 
-/* Returns the IDs of the pinged nodes whose "responds_to_ping" equals @responded. */
+/*
+ * The kernel knows the state of a node's links only while cluster packets arrive from that node.
+ * That state briefly outlasts a failure, which the ping reveals.
+ */
+static bool node_is_heard_but_not_online(const json_t *node)
+{
+	const json_t *link;
+	size_t i;
+
+	if (vcs_json_true(node, "local") || node_is_online(node) ||
+	    json_is_false(json_object_get(node, "responds_to_ping")))
+		return false;
+	json_array_foreach(json_object_get(node, "links"), i, link)
+		if (link_is_in_state(link, "up") || link_is_in_state(link, "unstable"))
+			return true;
+	return false;
+}
+
+/* Returns the IDs of the nodes without heartbeats whose "responds_to_ping" equals @responded. */
 static json_t *node_ids_with_ping_result(const struct summary *s, bool responded)
 {
 	json_t *ids = json_array(), *node;
 	size_t i;
 
 	json_array_foreach(s->nodes, i, node)
-		if (json_equal(json_object_get(node, "responds_to_ping"), json_boolean(responded)))
+		if (!node_is_heard_but_not_online(node) &&
+		    json_equal(json_object_get(node, "responds_to_ping"), json_boolean(responded)))
 			json_array_append(ids, json_object_get(node, "nodeid"));
 	return ids;
 }
@@ -726,15 +745,10 @@ static bool advise_on_unreachable_nodes(const struct summary *s, char *text)
 	return nr;
 }
 
-static bool node_is_heard_but_not_online(const json_t *node)
-{
-	return !vcs_json_true(node, "local") && !node_is_online(node) &&
-	       node_sends_heartbeats(node);
-}
-
 static bool node_is_silent(const json_t *node)
 {
-	return !vcs_json_true(node, "local") && !node_is_running(node);
+	return !vcs_json_true(node, "local") && !node_is_running(node) &&
+	       !node_is_heard_but_not_online(node);
 }
 
 static bool node_is_outdated_and_heard(const json_t *node)
@@ -765,8 +779,8 @@ static bool advise_on_second_cluster(const struct summary *s, char *text)
 
 	if (append_matching_nodes(s, names, node_is_outdated_and_heard))
 		text_append(text,
-			    "quorum was forced without %s; run \"vcsctl status\" there. If it shows a quorate cluster, discard the forced quorum on this node: run \"systemctl stop vcs@%s\", delete " CONF_DIR "/%s.*, copy these files and fence.conf from a member, and run \"systemctl start vcs@%s\"",
-			    names, name, name, name);
+			    "quorum was forced without %s; run \"vcsctl status\" there. If it shows a quorate cluster, discard the forced quorum on this node: run \"systemctl stop vcs@%s\", delete %s/%s.*, copy these files and fence.conf from a member, and run \"systemctl start vcs@%s\"",
+			    names, name, CONF_DIR, name, name);
 	return *names;
 }
 
