@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Two nodes with GFS2 and a witness, which has a vote but no fence device."""
 
+import pathlib
+
 import pytest
 
-from lab import initramfs
+import baseline
+import support
+from lab import initramfs, kernel
 from stack import configuration, gfs2
 from stack.cluster import Cluster
 
@@ -213,9 +217,31 @@ def test_cluster_recovers_after_the_witness_and_a_storage_node_fail_together(lab
     # Node 2 has rebooted, but must still be fenced.
     cluster.wait_fenced(2, since)
     boot_and_start_unit(cluster, 2)
-    cluster.wait_members(lab.nodeids)
+    configuration.wait_members(lab.hosts[2], lab.nodeids)
     filesystem.write_on_all([1])
     assert not fence_attempts(lab, WITNESS)
+
+
+@pytest.mark.slow
+def test_witness_that_fails_with_a_storage_node_and_stays_off_is_confirmed_twice(lab):
+    """Once for the incarnation that was a member, and once for all later incarnations."""
+    cluster, filesystem = start_with_witness(lab)
+
+    def confirm(reason):
+        configuration.wait_output(lab.hosts[1], 'fence list -j', reason)
+        lab.poll(lambda: not cluster[1].vcsctl('fence confirm lab node3 --yes', 120)[0],
+                 what='the confirmation to be accepted')
+
+    since = lab.cursor()
+    for nodeid in 2, WITNESS:
+        lab.hosts[nodeid].kill()
+    boot_and_start_unit(cluster, 2)
+    confirm('to remove the node')
+    cluster.wait_fenced(2, since)
+    boot_and_start_unit(cluster, 2)
+    confirm('for the remaining members')
+    configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
+    filesystem.write_on_all([1])
 
 
 @pytest.mark.slow
@@ -265,3 +291,24 @@ def test_witness_does_not_fence_its_peer_in_two_node_mode(lab):
     configuration.wait_output(lab.hosts[2], 'status', 'a witness must not fence in a two-node')
     assert not fence_attempts(lab, 1)
     cluster[1].vcsctl_must_fail('check', 'is a voting witness in a two-node cluster')
+
+
+@pytest.mark.release
+@pytest.mark.lab(dlm=False)
+@pytest.mark.parametrize('old', [[WITNESS], STORAGE_NODES], ids=['old-witness', 'old-members'])
+def test_witness_joins_during_a_rolling_upgrade(lab, old):
+    """These nodes have this tree's tools, but still the modules of the previous release."""
+    for host in (lab.hosts[nodeid] for nodeid in old):
+        built = support.run(baseline.tree() / 'scripts/module-build', host.kernel.flavour,
+                            host.kernel.tree)
+        host.install_modules(kernel.read_stripped_modules(pathlib.Path(built)))
+    Cluster(lab).prepare()
+    files = configuration.create(lab, setting='profile = real')
+    files[configuration.FENCE_CONF] = (configuration.fence_conf(*STORAGE_NODES) +
+                                       f'[node {WITNESS}]\nwitness = 1\n')
+    for host in lab.hosts.values():
+        configuration.install(host, files)
+        configuration.start_unit(host)
+    for host in lab.hosts.values():
+        configuration.wait_members(host, lab.nodeids)
+    lab.hosts[WITNESS].run('exec vcsctl cluster up lab')
