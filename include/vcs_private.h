@@ -119,6 +119,17 @@ int vcs_join_cluster(struct net *net, const char *name, const char *provider,
 		     const char *options, const u8 *key);
 
 /**
+ * vcs_allow_only_observers() - make this incarnation a witness
+ * @cluster: the cluster
+ *
+ * Until this incarnation ends, the core rejects every listener except observers with %-EROFS. The
+ * incarnation therefore does no I/O that a fence would have to stop.
+ *
+ * Context: The provider's join(), before the first view is published.
+ */
+void vcs_allow_only_observers(struct vcs_cluster *cluster);
+
+/**
  * vcs_check_name() - validate a cluster name as vcs_join_cluster() does
  * @name: cluster name
  *

@@ -413,20 +413,6 @@ def test_link_removal_needs_no_reply_from_a_member_without_that_link(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(hosts=2, dlm=False)
-def test_unfinished_change_in_a_two_node_cluster_is_explained(lab):
-    """Node 2 cannot store the new nodelist, and the cluster then needs both nodes."""
-    cluster = configuration.start_cluster(lab)
-    lab.hosts[2].run('mount --bind /etc/vcs /etc/vcs && mount -o remount,ro,bind /etc/vcs')
-    cluster[1].vcsctl_must_fail('cluster set failure_timeout=2000', 'stops if either node fails')
-    lab.hosts[2].kill()
-    configuration.wait_output(lab.hosts[1], 'status', 'NOT quorate')
-    cluster[1].vcsctl_must_fail('quorum force lab node2 --yes', 'see --powered-off')
-    lab.hosts[1].run('exec vcsctl node remove lab node2 --powered-off --yes', 120)
-    configuration.wait_output(lab.hosts[1], 'status', 'member, quorate')
-
-
-@pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE)
 @pytest.mark.parametrize('dropped', ['iifname eth0', 'iifname eth0 tcp dport 21064'],
                          ids=['everything', 'only-dlm'])

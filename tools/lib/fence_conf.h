@@ -110,8 +110,8 @@ const struct section *config_find_section(const struct config *config,
 /*
  * Returns true if fence.conf declares the node a witness, which needs no fence device.
  *
- * Declaring the wrong node a witness cannot cause a split brain, because VCS never assumes that a
- * witness has been fenced.
+ * Declaring the wrong node a witness cannot cause a split brain, because a node that joins as a
+ * witness cannot use the storage.
  */
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
 /*

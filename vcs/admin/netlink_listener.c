@@ -95,6 +95,9 @@ static int set_listen_error_extack(struct genl_info *info, int err)
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_SELF_FENCE],
 				    err,
 				    "SELF_FENCE: the cluster was joined with on_eviction=stop or without permission to reboot");
+	case -EROFS:
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: this node joined as a witness, which cannot use shared resources");
 	case -ESHUTDOWN:
 		return vcs_nl_error(info->extack, cluster, err,
 				    "CLUSTER: this node is leaving or is no longer a member");
