@@ -4,17 +4,14 @@
  *
  * Locking: none; all state belongs to the thread that calls fs_health_sample().
  */
-#include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
-#include <linux/dm-ioctl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/sysmacros.h>
-#include <unistd.h>
 #include "lib/clock.h"
+#include "lib/device_mapper.h"
 #include "lib/disk_paths.h"
 #include "lib/file.h"
 #include "dlm.h"
@@ -74,36 +71,20 @@ static bool detect_hung_io(struct io_progress *io, uint64_t completed, bool pend
 /* Return true if @disk is a multipath device without an active path. */
 static bool multipath_has_no_path(const struct disk_state *disk)
 {
-	struct {
-		struct dm_ioctl header;
-		struct dm_target_spec target;
-		char status[4096];
-	} request = { .header = {
-		.version = { DM_VERSION_MAJOR },
-		.data_size = sizeof(request) - 1,
-		.data_start = sizeof(request.header),
-		.flags = DM_NOFLUSH_FLAG,
-		.dev = makedev(disk->major, disk->minor),
-	} };
-	char state, uuid[sizeof(MAP_UUID_PREFIX)];
-	int err, fd;
+	char state, uuid[sizeof(MAP_UUID_PREFIX)], name[DM_NAME_LEN];
+	struct dm_target status;
 
-	/*
-	 * Query only multipath devices, because some other device mapper targets block on disk I/O
-	 * when they report their status.
-	 */
 	file_read_line(uuid, sizeof(uuid), "/sys/dev/block/%u:%u/dm/uuid", disk->major,
 		       disk->minor);
-	fd = strcmp(uuid, MAP_UUID_PREFIX) ? -1 : open("/dev/mapper/control", O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
+	if (strcmp(uuid, MAP_UUID_PREFIX))
 		return false;
-	err = ioctl(fd, DM_TABLE_STATUS, &request);
-	close(fd);
-	if (err || request.header.flags & DM_BUFFER_FULL_FLAG ||
-	    strcmp(request.target.target_type, "multipath"))
+	file_read_line(name, sizeof(name), "/sys/dev/block/%u:%u/dm/name", disk->major,
+		       disk->minor);
+	if (dm_query_target(name, DM_QUERY_STATUS, &status) ||
+	    strcmp(status.spec.target_type, "multipath"))
 		return false;
 	/* Each path appears as "MAJOR:MINOR STATE". */
-	for (const char *path = request.status; (path = strchr(path, ':')); path++)
+	for (const char *path = status.text; (path = strchr(path, ':')); path++)
 		if (sscanf(path, ":%*u %c", &state) == 1 && state == 'A')
 			return false;
 	return true;
