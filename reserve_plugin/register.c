@@ -27,8 +27,9 @@
 #include "register.h"
 
 /*
- * Retry interval for a path that was not registered because another path has the same target port.
- * The interval is long because each attempt loads the array and adds messages to the kernel log.
+ * Retry interval for a path that was not registered because another path has the same target port,
+ * or because the array is full. The interval is long because each attempt loads the array and adds
+ * messages to the kernel log.
  */
 #define RETRY_REFUSED_MS	5000
 /* A path whose key is still unverified after this time is reported as unusable. */
@@ -92,6 +93,15 @@ static int path_set_unusable(struct reserve_path *path, const char *problem)
 }
 
 /*
+ * Report a path on which the key cannot be registered. If the array was full at the last REGISTER,
+ * report that instead of @problem, whose remedy would only lead to the same refusal.
+ */
+static int path_set_unregistered(struct reserve_path *path, const char *problem)
+{
+	return path_set_unusable(path, path->no_room ? RESERVE_NO_ROOM_TEXT : problem);
+}
+
+/*
  * Try to open the path exclusively, so that multipath cannot use the path. Only -EBUSY means that
  * the path is in use. Other errors come from an offline path, which carries no I/O.
  */
@@ -128,19 +138,23 @@ static int register_path_relock(struct reserve_worker *worker)
 	 */
 	if (reserve_disk_writes_allowed(path->disk) && reserve_target_port_is_shared_locked(path)) {
 		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
-		return path_set_unusable(path,
-					 "it might share its registration with another path to the same target port; rejoin to use it");
+		return path_set_unregistered(path,
+					     "it might share its registration with another path to the same target port; rejoin to use it");
 	}
 	if (reserve_disk_writes_allowed(path->disk) && !path->claim.bdev)
-		return path_set_unusable(path, "the key is not registered on this path yet");
+		return path_set_unregistered(path, "the key is not registered on this path yet");
 	was_sent = path->register_sent;
 	path_set_register_sent_locked(path, true);
 	err = reserve_command_relock(path, register_key, 0, ctx->key);
+	path->no_room = err == RESERVE_NO_ROOM;
+	if (path->no_room)
+		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
 	/* Only these errors prove that the REGISTER had no effect. */
-	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP)
+	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP ||
+	    err == RESERVE_NO_ROOM)
 		path_set_register_sent_locked(path, was_sent);
 	err = err ?: reserve_command_relock(path, test_key, ctx->key, worker->keys);
-	return err ? path_set_unusable(path, "key registration failed") : 0;
+	return err ? path_set_unregistered(path, "key registration failed") : 0;
 }
 
 static int register_and_verify_relock(struct reserve_worker *worker)
@@ -188,6 +202,7 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 	path->problem = path->problem && path->out_of_use ?
 			"waiting for vcs-pathd to add the path back to multipath" : NULL;
 	path->out_of_use = false;
+	path->no_room = false;
 	path_set_register_sent_locked(path, false);
 	reserve_path_set_state_locked(path, VCS_RESERVE_PATH_USABLE);
 	return 0;

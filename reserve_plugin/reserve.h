@@ -35,6 +35,9 @@ struct reserve_worker {
 	struct reserve_keys *keys;
 };
 
+#define RESERVE_NO_ROOM_TEXT \
+	"the array has no room for another registration; use fewer paths, then rejoin"
+
 struct reserve_path {
 	/* Entry in reserve_disk.paths. list_empty() is true once the path has been removed. */
 	struct list_head node;
@@ -52,6 +55,7 @@ struct reserve_path {
 	 */
 	enum vcs_reserve_path_state state;
 	const char *problem;		/* why multipath is not using the path, or NULL */
+	bool no_room;			/* the last REGISTER failed with RESERVE_NO_ROOM */
 	bool out_of_use;		/* multipath was not using the path at the last check */
 	/*
 	 * True if a REGISTER was sent on this path and is still unverified, that is, the REGISTER

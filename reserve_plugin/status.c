@@ -37,6 +37,9 @@ static bool disk_prevents_unfence_locked(const struct reserve_disk *disk, char *
 	list_for_each_entry(path, &disk->paths, node) {
 		if (!path_prevents_unfence_locked(path))
 			continue;
+		if (path->no_room)
+			return scnprintf(text, size, "%s: path %s: " RESERVE_NO_ROOM_TEXT,
+					 disk->name, path_name(path));
 		if (path->state == VCS_RESERVE_PATH_UNUSABLE && !path->out_of_use)
 			return scnprintf(text, size,
 					 "%s: path %s is in use without a key; see journalctl -u vcs-pathd",

@@ -11,6 +11,8 @@
 #define RESERVE_CONFLICT	(-EBADE)
 /* the path's LUN is unmapped, or belongs to another disk */
 #define RESERVE_UNMAPPED	(-ENXIO)
+/* the array has no room for another registration */
+#define RESERVE_NO_ROOM		(-ENOSPC)
 
 /* The keys registered on a disk. A key appears once for each path on which it is registered. */
 struct reserve_keys {
@@ -32,7 +34,8 @@ static inline bool reserve_keys_contain(const struct reserve_keys *keys, u64 key
  * @target_port: identify the target port; paths to the same port may share a registration. NULL if
  *               the transport registers hosts rather than paths.
  * @read_keys: READ KEYS into @keys, which is from kmalloc(); -E2BIG if there are too many
- * @register_key: REGISTER; replace the key @old with @new; either @old or @new is 0
+ * @register_key: REGISTER; replace the key @old with @new; either @old or @new is 0. May also
+ *                return RESERVE_NO_ROOM.
  * @test_identity: optional; fail unless the path still leads to the WWID @id. Overwrites @keys.
  * @test_key: succeed only if the path is registered with @key. May overwrite @keys.
  * @test_ready: optional; succeed only if the path can carry reads and writes now

@@ -23,6 +23,7 @@
 #define WRITE_EXCLUSIVE_ALL	0x07
 #define APTPL			0x01	/* Activate Persist Through Power Loss */
 #define ASC_LU_NOT_SUPPORTED	0x25
+#define ASC_NO_RESOURCES	0x55
 #define VPD_DEVICE_ID		0x83
 
 #define COMMAND_TIMEOUT		(30 * HZ)
@@ -66,6 +67,8 @@ static int scsi_path_execute(struct block_device *bdev, const u8 *cdb, bool writ
 	} while (sense.sense_key == UNIT_ATTENTION && ++attempts < UNIT_ATTENTIONS_MAX);
 	if (sense.sense_key != ILLEGAL_REQUEST)
 		return -EIO;
+	if (sense.asc == ASC_NO_RESOURCES && writes && cdb[1] == REGISTER)
+		return RESERVE_NO_ROOM;
 	return sense.asc == ASC_LU_NOT_SUPPORTED ? RESERVE_UNMAPPED : -EOPNOTSUPP;
 }
 

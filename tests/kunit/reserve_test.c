@@ -593,6 +593,33 @@ static void r5_path_on_shared_port_is_registered_only_at_join(struct kunit *test
 	KUNIT_EXPECT_TRUE(test, world.unfenced && *new_path.key);
 }
 
+static void full_array_is_reported_during_and_after_join(struct kunit *test)
+{
+	world.a.full = true;
+	new_path.port = path_a.port;
+	new_path.present = true;
+	new_path.in_multipath = true;
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced);
+	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(world.text, "no room"), "%s", world.text);
+	new_path.in_multipath = false;
+	run_for(12 * WAIT_MS);
+	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_DEGRADED);
+	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(world.text, "no room"), "%s", world.text);
+}
+
+static void new_path_is_registered_once_array_has_room(struct kunit *test)
+{
+	join_with_watchdog(test);
+	world.a.full = true;
+	add_new_path();
+	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(world.text, "no room"), "%s", world.text);
+	world.a.full = false;
+	run_for(6 * WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, *new_path.key && world.a.persists);
+	KUNIT_EXPECT_NULL(test, strstr(world.text, "no room"));
+}
+
 static void path_that_kept_its_key_is_usable_after_errors(struct kunit *test)
 {
 	join_cluster();
@@ -959,6 +986,8 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(deleting_a_verified_path_does_not_reboot),
 	KUNIT_CASE(r5_lost_key_is_registered_only_on_a_claimed_path),
 	KUNIT_CASE(r5_path_on_shared_port_is_registered_only_at_join),
+	KUNIT_CASE(full_array_is_reported_during_and_after_join),
+	KUNIT_CASE(new_path_is_registered_once_array_has_room),
 	KUNIT_CASE(path_that_kept_its_key_is_usable_after_errors),
 	KUNIT_CASE(missing_key_on_foreign_disk_causes_no_reboot),
 	KUNIT_CASE(r3_path_to_wrong_cluster_disk_is_not_used),

@@ -52,6 +52,7 @@ struct fake_disk {
 	bool persists;		/* the last REGISTER set APTPL */
 	bool keeps_keys;	/* acknowledges a preempt without carrying it out */
 	bool cannot_abort;	/* rejects PREEMPT AND ABORT as an illegal request */
+	bool full;		/* has no room for another registration */
 	bool truncates;		/* omits the last key from the data of READ KEYS */
 	u32 abort_ms;		/* how long PREEMPT AND ABORT takes */
 	u64 aborted_ms;		/* when PREEMPT AND ABORT last completed */
@@ -84,6 +85,7 @@ static struct {
 	bool quorate, unfenced, quorum_renews, has_watchdog;
 	bool isolated;		/* no message is delivered, although @quorate is still set */
 	enum vcs_unfence_state state;
+	char text[VCS_TEXT_MAX + 1];	/* the description of @state */
 	u64 generation;
 	const char *cluster;
 	struct vcs_fence_request request;
@@ -169,6 +171,11 @@ static int array_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, v
 		sense->sense_key = NOT_READY;
 	if (writes && cdb[1] == 5 && path->disk->cannot_abort)
 		sense->sense_key = ILLEGAL_REQUEST;
+	if (writes && cdb[1] == 0 && path->disk->full && !*path->key) {
+		sense->sense_key = ILLEGAL_REQUEST;
+		sense->asc = 0x55;
+		sense->ascq = 0x04;
+	}
 	if (sense->sense_key)
 		return SAM_STAT_CHECK_CONDITION;
 	if (cdb[0] == INQUIRY)
@@ -339,6 +346,7 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid, u6
 void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state state, const char *text)
 {
 	world.state = state;
+	strscpy(world.text, text, sizeof(world.text));
 	world.unfenced = state != VCS_UNFENCE_PENDING;
 }
 
