@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Recovery never begins before a fence has succeeded, even if fence attempts fail or hang."""
 
+import signal
+
 import pytest
 
 from stack import configuration, gfs2
@@ -156,6 +158,25 @@ def test_fence_is_taken_over_when_the_fencing_node_fails(lab):
     survivors = sorted({1, 2, 3, 4} - {fencer})
     cluster.wait_members(survivors)
     cluster.wait_commits(*survivors)
+    cluster.finish()
+
+
+@pytest.mark.slow
+@pytest.mark.lab(portable=False)
+@pytest.mark.parametrize('hung', ['agent', 'daemon'])
+def test_next_member_fences_if_the_agent_cannot_run(lab, hung):
+    cluster = Cluster(lab, agent_timeout=60).start()
+    if hung == 'agent':
+        lab.hosts[1].put(AGENT, '#!/bin/sh\nexec sleep 1000\n', 0o700)
+    else:
+        cluster[1].fenced.kill(signal.SIGSTOP)
+
+    since, start = lab.cursor(), lab.now()
+    lab.hosts[3].kill()
+    assert cluster.wait_fenced(3, since, timeout=90).nodeid == 2
+    assert lab.meets_time_limit(lab.now() - start, 15)
+    cluster.wait_recovered(3, since)
+    cluster[1].fenced.kill(signal.SIGCONT)
     cluster.finish()
 
 

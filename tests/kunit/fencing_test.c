@@ -155,6 +155,77 @@ static void timed_out_actor_is_replaced_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 1, world_count_log(&node->cluster, "(reported by {node 2})"));
 }
 
+/* Node 3 fails, and node 1's attempt hangs. Returns once node 2 has begun its own attempt. */
+static void begin_overlapping_attempts(struct kunit *test)
+{
+	struct world *world = test->priv;
+	u64 start_ms;
+
+	form_view(world, N1 | N2 | N3);
+	make_agent_hang(world_node(world, 1));
+	make_agent_hang(world_node(world, 2));
+	fail_node(world, 3);
+	start_ms = vcs_fence_now_ms();
+	KUNIT_ASSERT_TRUE(test, world_run_until(world, READ_ONCE(world_node(world, 2)->attempt)));
+	KUNIT_EXPECT_GE(test, vcs_fence_now_ms() - start_ms, 10000);
+	KUNIT_EXPECT_LT(test, vcs_fence_now_ms() - start_ms, 11000);
+	KUNIT_ASSERT_EQ(test, world_node(world, 1)->cancelled, 0);
+}
+
+static void next_member_overtakes_hung_attempt_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+
+	begin_overlapping_attempts(test);
+	world_complete_attempt(world_node(world, 2), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+	EXPECT_UNTIL(world, world_node(world, 1)->cancelled == 1);
+	world_expect_same_fence_lists(world);
+}
+
+static void overtaken_attempt_can_succeed_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+
+	begin_overlapping_attempts(test);
+	world_complete_attempt(world_node(world, 1), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+	EXPECT_UNTIL(world, world_node(world, 2)->cancelled == 1);
+}
+
+static void overtaken_attempt_can_storage_fence_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct vcs_fence_list *list = &world_node(world, 2)->cluster.fences->list;
+
+	begin_overlapping_attempts(test);
+	world_complete_attempt(world_node(world, 1), VCS_FENCE_STORAGE);
+	EXPECT_UNTIL(world, vcs_fence_entry_is_storage_only(list->entries));
+}
+
+static void overtaken_attempt_is_cancelled_without_quorum_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+
+	begin_overlapping_attempts(test);
+	world_set_quorate(world, false);
+	EXPECT_UNTIL(world, world_node(world, 1)->cancelled == 1);
+}
+
+/* A slow device that admits one session refuses node 2, so only node 1's attempt can succeed. */
+static void slow_attempt_is_not_restarted_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+
+	begin_overlapping_attempts(test);
+	world_complete_attempt(world_node(world, 2), VCS_FENCE_FAILED);
+	KUNIT_EXPECT_FALSE(test, world_run_until(world, world_nr_attempts(world) > 2));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 2, 3, true));
+	KUNIT_ASSERT_EQ(test, world_node(world, 1)->cancelled, 0);
+	world_complete_attempt(world_node(world, 1), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+}
+
 /*
  * If the fence daemon of the fence actor exits, another member becomes the fence actor. That member
  * keeps the role even after the original fence actor's daemon has restarted.
@@ -733,6 +804,11 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(next_member_retries_failed_attempt_test),
 	KUNIT_CASE(dead_actor_is_replaced_test),
 	KUNIT_CASE(timed_out_actor_is_replaced_test),
+	KUNIT_CASE(next_member_overtakes_hung_attempt_test),
+	KUNIT_CASE(overtaken_attempt_can_succeed_test),
+	KUNIT_CASE(overtaken_attempt_can_storage_fence_test),
+	KUNIT_CASE(overtaken_attempt_is_cancelled_without_quorum_test),
+	KUNIT_CASE(slow_attempt_is_not_restarted_test),
 	KUNIT_CASE(actor_without_daemon_is_replaced_test),
 	KUNIT_CASE(node_can_fence_after_quick_daemon_restart_test),
 	KUNIT_CASE(node_fenced_by_provider_is_not_fenced_again_test),

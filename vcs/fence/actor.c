@@ -9,6 +9,11 @@
  * single event. If a view change drops a message, the work sees that the message has not taken
  * effect in the list, and resends the message. Duplicate messages have no effect.
  *
+ * A slow fence device looks the same as an agent that will never reach its device, for example
+ * because this node's system disk hangs. So an actor without a result after TURN_MS yields: it
+ * reports an unknown result, which passes the fence to the next member, but keeps its job running.
+ * The first success completes the fence and cancels the other jobs.
+ *
  * Locking: the work holds cluster.lock. Fence methods run in jobs, without the lock.
  */
 #include <linux/minmax.h>
@@ -33,6 +38,8 @@
  * lets the member that would become the next fence actor send FENCE_TIMEOUT first.
  */
 #define BYSTANDER_GRACE_MS	1000
+/* How long the first attempt of a fence actor keeps the other members waiting. */
+#define TURN_MS		10000
 #define WARN_INTERVAL_MS	30000
 /* Delay the warning that no member can fence, as FENCE_CAPABLE messages may still be in flight. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
@@ -93,7 +100,8 @@ static bool actor_may_fence_locked(struct vcs_cluster *cluster)
 
 /*
  * Return true if this node's fence attempt should continue. That is the case while the fence list
- * shows the attempt as current and this node is a quorate member.
+ * shows the attempt as current, or the fence as incomplete after a yield, and this node is a
+ * quorate member.
  *
  * A view change alone does not cancel the attempt, even before the provider has reported quorum for
  * the new view. Loss of quorum does cancel it: the quorate partition may fence and readmit the
@@ -103,8 +111,13 @@ static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 {
 	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op, job);
 	struct vcs_cluster *cluster = job->cluster;
+	struct vcs_fence_entry *entry;
 
-	return find_fence_entry_for_op(cluster->fences, op) && cluster->quorate &&
+	if (op->yielded)
+		entry = vcs_fence_list_find(&cluster->fences->list, op->nodeid, op->incarnation);
+	else
+		entry = find_fence_entry_for_op(cluster->fences, op);
+	return entry && entry->state != VCS_FENCE_FENCED && cluster->quorate &&
 	       cluster->state == VCS_CLUSTER_MEMBER;
 }
 
@@ -193,6 +206,58 @@ static void fence_op_extend_timeout_locked(struct vcs_fencing *fencing,
 		fence_op_send_msg_locked(fencing, op, VCS_MSG_FENCE_BEGIN);
 }
 
+/*
+ * Yield only to a member that has not tried yet. In later rounds the fence is unclaimed during each
+ * backoff, and the other members would then admit the target while this node's job is running.
+ */
+static bool fence_op_must_yield(const struct vcs_fence_list *list,
+				const struct vcs_fence_entry *entry)
+{
+	return vcs_fence_now_ms() - entry->local.since_ms >= TURN_MS &&
+	       entry->failures + 1 < bitmap_weight(list->capable, VCS_MEMBERS_MAX) &&
+	       vcs_fence_list_next_actor(list, entry);
+}
+
+static void fence_op_advance_running_locked(struct vcs_fencing *fencing, struct vcs_fence_op *op)
+{
+	struct vcs_fence_entry *entry;
+
+	entry = vcs_fence_list_find(&fencing->list, op->nodeid, op->incarnation);
+	if (!entry || !local_node_is_actor(fencing->cluster, entry))
+		return;
+	/* If it is this node's turn again, the running job becomes the new attempt. */
+	if (op->yielded && op->attempt != entry->attempt) {
+		op->yielded = false;
+		op->attempt = entry->attempt;
+		op->sent_generation = 0;
+	}
+	if (op->attempt != entry->attempt)
+		return;
+	if (!op->yielded && fence_op_must_yield(&fencing->list, entry)) {
+		op->yielded = true;
+		op->sent_generation = 0;
+		strscpy(op->method, op->job.method_name, sizeof(op->method));
+		strscpy(op->text, "its attempt is slow, so the next member tries as well",
+			sizeof(op->text));
+	}
+	if (op->yielded)
+		fence_op_send_msg_locked(fencing, op, VCS_MSG_FENCE_RESULT);
+	else
+		fence_op_extend_timeout_locked(fencing, op, entry);
+}
+
+/* Return the entry of a superseded attempt if the attempt's result still advances the fence. */
+static struct vcs_fence_entry *find_fence_entry_for_late_result(struct vcs_fencing *fencing,
+								const struct vcs_fence_op *op)
+{
+	struct vcs_fence_entry *entry;
+
+	entry = vcs_fence_list_find(&fencing->list, op->nodeid, op->incarnation);
+	if (entry && op->yielded && op->result == VCS_FENCE_STORAGE && !entry->storage_fenced)
+		return entry;
+	return op->result == VCS_FENCE_SUCCESS ? entry : NULL;
+}
+
 static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fence_op *op)
 {
 	struct vcs_fence_entry *entry = find_fence_entry_for_op(fencing, op);
@@ -214,15 +279,10 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fenc
 		}
 		return;
 	case VCS_FENCE_OP_RUNNING:
-		if (entry)
-			fence_op_extend_timeout_locked(fencing, op, entry);
+		fence_op_advance_running_locked(fencing, op);
 		return;
 	case VCS_FENCE_OP_REPORTING:
-		/* Report a successful fence even if the attempt has timed out in the meantime. */
-		if (op->result == VCS_FENCE_SUCCESS)
-			entry = vcs_fence_list_find(&fencing->list,
-						    op->nodeid,
-						    op->incarnation);
+		entry = entry ?: find_fence_entry_for_late_result(fencing, op);
 		if (entry && entry->state != VCS_FENCE_FENCED)
 			fence_op_send_msg_locked(fencing, op, VCS_MSG_FENCE_RESULT);
 		else
@@ -263,6 +323,7 @@ static u64 fence_op_start_if_due_locked(struct vcs_fencing *fencing, struct vcs_
 		op->incarnation = entry->incarnation;
 		op->attempt = entry->attempt;
 		op->result = VCS_FENCE_UNKNOWN;
+		op->yielded = false;
 		op->time_ms = vcs_fence_job_max_duration_ms(fencing->cluster);
 		op->sent_generation = 0;
 		fence_op_advance_locked(fencing, op);

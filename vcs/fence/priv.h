@@ -32,6 +32,7 @@ struct vcs_fence_op {
 	u32 nodeid;
 	u32 attempt;
 	u32 time_ms;		/* maximum duration, as sent in FENCE_BEGIN */
+	bool yielded;		/* the job continues although the next member may take over */
 	u64 incarnation;
 	/* View generation in which FENCE_BEGIN or FENCE_RESULT was last sent, or 0 if unsent. */
 	u64 sent_generation;
