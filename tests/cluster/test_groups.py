@@ -378,6 +378,90 @@ def test_detached_process_of_a_command_ends_when_its_subreaper_is_killed(lab):
     assert not first.try_run('pidof sleep')[1]
 
 
+# A service whose cleanup takes longer than the kernel waits for a listener that does not respond.
+SLOW_CLEANUP = """#!/bin/sh
+trap 'sleep 20; echo cleaned up; exit' TERM
+echo begins
+sleep 1000 &
+wait
+"""
+STOPS = {
+    'vcsctl-killed': 'kill -9 $(cut -d" " -f4 /proc/$supervisor/stat)',
+    'supervisor-killed': 'kill -9 $supervisor',
+    'terminated': 'kill $(cut -d" " -f4 /proc/$supervisor/stat)',
+    'wrapper-killed': 'kill -9 $(cat /run/wrapper)',
+}
+FIND_SUPERVISOR = 'supervisor=$(grep -lx vcs-subreaper /proc/[0-9]*/comm | cut -d/ -f3)'
+
+
+def start_wrapped_service(lab, script, nodeids):
+    for host in lab.hosts.values():
+        host.put('/usr/bin/service', script, 0o755)
+    jobs = start_service_on_nodes_in_order(
+        lab, nodeids, "exec vcsctl run --group job lab -- "
+        "sh -c 'echo $$ >/run/wrapper; service; exit'", 'job')
+    lab.wait_for('begins', 1, 'job')
+    return jobs
+
+
+@pytest.mark.lab(providers=['cman'])
+@pytest.mark.parametrize('stop', [
+    name if name == 'vcsctl-killed' else pytest.param(name, marks=pytest.mark.slow)
+    for name in STOPS])
+def test_command_cleans_up_before_the_next_node_starts(lab, stop):
+    cluster = Cluster(lab)
+    cluster.form()
+    start_wrapped_service(lab, SLOW_CLEANUP, [1, 2])
+    lab.hosts[1].run(f'{FIND_SUPERVISOR}; {STOPS[stop]}')
+    # A change of the group during the cleanup needs the responses of node 1.
+    start = lab.now()
+    start_service_on_nodes_in_order(lab, [3], 'exec vcsctl run --group job lab -- true', 'job')
+    assert lab.meets_time_limit(lab.now() - start, 5)
+    lab.wait_for('begins', 2, 'job')
+    assert lab.events.find('cleaned up', 1, 'job'), 'node 2 started before the cleanup'
+    assert cluster[2].members() == [1, 2, 3]
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'])
+def test_command_cleans_up_before_its_evicted_node_leaves(lab):
+    cluster = Cluster(lab)
+    cluster.form()
+    jobs = start_wrapped_service(lab, SLOW_CLEANUP, [1, 2])
+    lab.power.set_mode('failing')
+    cluster[1].leave(force=True)
+    lab.sleep(10)
+    assert cluster[1].sysfs('state') == 'evicted'
+    assert jobs[1].wait() == 1
+    assert lab.events.find('cleaned up', 1, 'job')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'])
+def test_command_that_ignores_sigterm_is_killed_after_its_cleanup_time(lab):
+    Cluster(lab).form()
+    jobs = start_wrapped_service(lab, "#!/bin/sh\ntrap '' TERM; echo begins; sleep 1000\n", [1, 2])
+    jobs[1].kill()
+    lab.wait_for('has not stopped within 30 s', 1, 'job', timeout=35)
+    lab.wait_for('begins', 2, 'job')
+    assert not lab.hosts[1].try_run('pidof sleep')[1]
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'])
+def test_node_is_fenced_if_nothing_supervises_its_command(lab):
+    cluster = Cluster(lab)
+    cluster.form()
+    start_wrapped_service(lab, SLOW_CLEANUP, [1, 2])
+    since = lab.cursor()
+    lab.hosts[1].run(f'{FIND_SUPERVISOR}; both="$supervisor $(pidof vcsctl)"; '
+                     'kill -STOP $both; kill -9 $both')
+    lab.sleep(1)
+    assert not lab.hosts[1].try_run('pidof sleep')[1]
+    fence = cluster.wait_fenced(1, since)
+    assert lab.wait_for('begins', 2, 'job').time > fence.time - CLOCK_SKEW
+
+
 @with_address
 def test_storage_fence_allows_recovery_but_not_ip_failover(lab):
     def configure_fencing(extra=''):

@@ -3,10 +3,13 @@
  * vcsctl run: run a command on one node at a time, like a cluster-wide flock(1). The oldest member
  * of the group runs the command, and the other members wait.
  *
- * The command's process is forked at startup under a subreaper, and waits on a pipe before exec.
- * When the command exits or vcsctl is killed, the subreaper kills all descendants of the command
- * and leaves the group. If both vcsctl and the subreaper are killed while the command is running,
- * this node stays in the group until a new process takes over the listener.
+ * vcsctl forks a supervisor, which handles the group and is the parent of the command. Both
+ * processes are subreapers and hold the listener. If either is killed, the other stops the command
+ * and then leaves the group. If both are killed while the command is running, this node stays in
+ * the group until it is fenced, or until a new process takes over the listener.
+ *
+ * A command may hold more than its processes, such as an IP address. So every stop begins with
+ * SIGTERM to the command's process group, and this node stays in the group during the cleanup.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -15,33 +18,125 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "lib/daemon.h"
-#include "lib/libc_compat.h"
+#include "lib/clock.h"
 #include "lib/subreaper.h"
 #include "cluster_lock.h"
 #include "node_name.h"
 
+#define CLEANUP_S	30
+#define CLEANUP_POLL_MS	100
+
 enum { NOT_EXECUTABLE = 126, NOT_FOUND, SIGNALLED };
+
+/* Shared between vcsctl and the supervisor, so that either can finish the other's work. */
+struct command_state {
+	pid_t pid;		/* also the ID of its process group; 0 unless the command runs */
+	bool exited;		/* @pid has exited, but its process group may remain */
+	bool stopping;
+	uint64_t kill_at_ms;	/* end of the cleanup, or 0 if there is no time limit */
+	int status;		/* encoded as in a shell */
+};
 
 struct run_state {
 	struct vcsctl *ctl;
 	const char *cluster;
 	const char *name;	/* group name */
-	char **command;
+	char **argv;
 	struct vcs_listener *listener;
-	pid_t reaper;
-	/*
-	 * A pipe to the command's process, which starts the command when a byte is written. It is
-	 * -1 after the pipe has been closed.
-	 */
-	int start_fd;
+	struct command_state *command;
+	int signals;
+	/* A pipe that only vcsctl and the supervisor can write to. Its EOF kills the command. */
+	int alive[2];
 	/* The error with which the listener ended. All zeros until the listener ends. */
 	struct vcs_error ended;
 };
+
+static _Noreturn void command_exec(const struct run_state *run)
+{
+	sigset_t none;
+
+	setsid();
+	fcntl(run->alive[0], F_SETFD, 0);
+	fcntl(run->alive[0], F_SETOWN, -getpid());
+	fcntl(run->alive[0], F_SETSIG, SIGKILL);
+	fcntl(run->alive[0], F_SETFL, O_ASYNC);
+	for (int sig = 1; sig < NSIG; sig++)
+		signal(sig, SIG_DFL);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	execvp(run->argv[0], run->argv);
+	fprintf(stderr, "vcsctl run: %s: %s\n", run->argv[0], strerror(errno));
+	_exit(errno == ENOENT ? NOT_FOUND : NOT_EXECUTABLE);
+}
+
+static void command_start(const struct run_state *run)
+{
+	pid_t pid = fork();
+
+	if (!pid)
+		command_exec(run);
+	if (pid > 0) {
+		run->command->pid = pid;
+		return;
+	}
+	perror("vcsctl run: cannot start the command");
+	run->command->status = NOT_EXECUTABLE;
+	run->command->stopping = true;
+}
+
+static void command_terminate(struct command_state *command)
+{
+	command->stopping = true;
+	if (!command->pid)
+		return;
+	/* A command that has just been forked has no process group yet. */
+	if (kill(-command->pid, SIGTERM) && !command->exited)
+		kill(command->pid, SIGTERM);
+	kill(-command->pid, SIGCONT);
+}
+
+/* Stop the command within CLEANUP_S. A second SIGTERM could interrupt a cleanup in progress. */
+static void command_stop_with_time_limit(struct command_state *command)
+{
+	if (!command->stopping)
+		command_terminate(command);
+	if (!command->kill_at_ms)
+		command->kill_at_ms = now_ms() + CLEANUP_S * 1000;
+}
+
+/* Reap the exited children. Returns true if there is nothing left to wait for. */
+static bool command_is_finished(const struct run_state *run)
+{
+	struct command_state *command = run->command;
+	int status;
+
+	for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+		if (pid != command->pid)
+			continue;
+		command->status = WIFEXITED(status) ? WEXITSTATUS(status) :
+						      SIGNALLED + WTERMSIG(status);
+		command->exited = true;
+	}
+	if (!command->pid)
+		return command->stopping;
+	if (command->exited && kill(-command->pid, 0))
+		return true;
+	/* The command may be a wrapper whose children do the cleanup. */
+	if (command->exited)
+		command_stop_with_time_limit(command);
+	if (!command->kill_at_ms || now_ms() < command->kill_at_ms)
+		return false;
+	fprintf(stderr, "%s: the command has not stopped within %d s; killing it\n", run->name,
+		CLEANUP_S);
+	if (!command->exited)
+		command->status = SIGNALLED + SIGKILL;
+	return true;
+}
 
 static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
 			   void *arg)
@@ -52,12 +147,10 @@ static void on_group_start(struct vcs_listener *listener, const struct vcs_chang
 	if (nodeid != change->local->nodeid) {
 		fprintf(stderr, "%s: running on %s; this node is on standby\n",
 			run->name, node_label(run->ctl, run->cluster, nodeid));
-	} else if (run->start_fd >= 0 && !vcs_listener_set_dirty(listener, true)) {
+	} else if (!run->command->pid && !run->command->stopping &&
+		   !vcs_listener_set_dirty(listener, true)) {
 		fprintf(stderr, "%s: running on this node\n", run->name);
-		if (write(run->start_fd, "", 1) < 0)
-			perror("vcsctl run: cannot start the command");
-		close(run->start_fd);
-		run->start_fd = -1;
+		command_start(run);
 	}
 	vcs_listener_done(listener, change->id, 0);
 }
@@ -78,105 +171,101 @@ static void on_group_ended(struct vcs_listener *listener, int error, void *arg)
 
 	(void)error;
 	run->ended = *vcs_listener_error(listener);
-	kill(run->reaper, SUBREAPER_SIGKILL);
+	command_stop_with_time_limit(run->command);
 }
 
-static void subreaper_leave_group(void *arg)
-{
-	vcs_unregister_listener(arg);
-}
-
-/*
- * In the child process, wait for a byte on @start_fd and then exec the command. On EOF, exit
- * without running the command.
- */
-static _Noreturn void command_exec_when_unpaused(const struct run_state *run, int start_fd)
-{
-	char byte;
-
-	if (read(start_fd, &byte, 1) != 1)
-		_exit(SIGNALLED + SIGTERM);
-	execvp(run->command[0], run->command);
-	fprintf(stderr, "vcsctl run: %s: %s\n", run->command[0], strerror(errno));
-	_exit(errno == ENOENT ? NOT_FOUND : NOT_EXECUTABLE);
-}
-
-static int command_spawn_paused(struct run_state *run)
-{
-	const struct subreaper subreaper = {
-		.name = "vcs-subreaper", .ended = subreaper_leave_group, .arg = run->listener,
-	};
-	pid_t self = getpid();
-	int pipe_fds[2];
-
-	/* Reset SIGCHLD, because an inherited SIG_IGN would discard the command's exit status. */
-	signal(SIGCHLD, SIG_DFL);
-	/* If the subreaper process is killed, vcsctl must inherit the command's processes. */
-	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	if (pipe2(pipe_fds, O_CLOEXEC))
-		return -errno;
-	run->reaper = fork();
-	if (run->reaper < 0)
-		return -errno;
-	if (!run->reaper) {
-		close(pipe_fds[1]);
-		if (!subreaper_fork(self, &subreaper))
-			command_exec_when_unpaused(run, pipe_fds[0]);
-		fprintf(stderr, "vcsctl run: cannot start the command: %s\n", strerror(errno));
-		_exit(NOT_EXECUTABLE);
-	}
-	close(pipe_fds[0]);
-	run->start_fd = pipe_fds[1];
-	return 0;
-}
-
-/* Returns the exit status of the command, encoded as in a shell. */
-static int command_wait(const struct run_state *run)
-{
-	int status;
-
-	if (waitpid(run->reaper, &status, 0) < 0)
-		return VCSCTL_ERROR;
-	return WIFEXITED(status) ? WEXITSTATUS(status) :
-				   SIGNALLED + WTERMSIG(status);
-}
-
-static void forward_stop_signal(struct run_state *run, int fd)
+static bool read_stop_signal(int signals)
 {
 	struct signalfd_siginfo info;
 
-	if (read(fd, &info, sizeof(info)) != sizeof(info))
-		return;
-	if (run->start_fd >= 0)
-		close(run->start_fd);
-	run->start_fd = -1;
-	kill(run->reaper, SIGTERM);
+	return read(signals, &info, sizeof(info)) == sizeof(info) && info.ssi_signo != SIGCHLD;
 }
 
 /*
- * Handle group events and signals until the command exits. Kill the command if this node drops out
- * of the group.
+ * Handle the group and the command until the command is finished, then leave the group. Stop the
+ * command unless @partner is this process's parent. Returns the exit code of vcsctl.
  */
-static void run_event_loop(struct run_state *run, int signals, int ended)
+static int supervise(struct run_state *run, pid_t partner)
 {
+	struct command_state *command = run->command;
 	struct pollfd fds[] = {
 		{ .fd = vcs_listener_fd(run->listener), .events = POLLIN },
-		{ .fd = signals, .events = POLLIN },
-		{ .fd = ended, .events = POLLIN },
+		{ .fd = run->signals, .events = POLLIN },
 	};
-	int ret;
 
-	while (!fds[2].revents) {
+	for (;;) {
+		int ret;
+
+		if (read_stop_signal(run->signals))
+			command_terminate(command);
+		if (getppid() != partner)
+			command_stop_with_time_limit(command);
 		ret = fds[0].fd < 0 ? 0 : vcs_listener_dispatch(run->listener);
 		if (ret && ret != -ENOBUFS && ret != -ENOMEM) {
 			fprintf(stderr, "%s: %s\n", run->name,
 				vcs_listener_error(run->listener)->text);
 			fds[0].fd = -1;
-			kill(run->reaper, SUBREAPER_SIGKILL);
+			command_stop_with_time_limit(command);
 		}
-		if (poll(fds, 3, -1) > 0 && fds[1].revents)
-			forward_stop_signal(run, signals);
+		if (command_is_finished(run))
+			break;
+		poll(fds, 2, command->stopping ? CLEANUP_POLL_MS : -1);
 	}
+	command->stopping = true;
+	command->pid = 0;
+	subreaper_kill_all();
+	vcs_unregister_listener(run->listener);
+	if (run->ended.err == ECONNABORTED)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "%s: this node was evicted, and the command was stopped; see \"vcsctl log %s\"",
+				   run->cluster, run->cluster);
+	if (run->ended.err)
+		return vcsctl_fail(VCSCTL_ERROR, "cannot join the group %s: %s", run->name,
+				   run->ended.text);
+	return command->status;
+}
+
+static _Noreturn void supervisor_main(struct run_state *run, pid_t parent)
+{
+	/* Survive a signal that is sent to vcsctl by its name or by its process group. */
+	prctl(PR_SET_NAME, "vcs-subreaper");
+	setsid();
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	prctl(PR_SET_PDEATHSIG, SIGCHLD);
+	mlockall(MCL_CURRENT);
+	exit(supervise(run, parent));
+}
+
+/* Forward stop signals to the supervisor until it exits, and take its place if it is killed. */
+static int wait_for_supervisor(struct run_state *run, pid_t supervisor)
+{
+	struct pollfd fd = { .fd = run->signals, .events = POLLIN };
+	int status = 0;
+
+	while (!waitpid(supervisor, &status, WNOHANG))
+		if (poll(&fd, 1, -1) > 0 && read_stop_signal(run->signals))
+			kill(supervisor, SIGTERM);
+	return WIFEXITED(status) ? WEXITSTATUS(status) : supervise(run, -1);
+}
+
+static int open_signals(void)
+{
+	sigset_t set;
+
+	/* Ignore job control signals: a stopped process would block the group's recovery. */
+	signal(SIGTSTP, SIG_IGN);
+	signal(SIGTTIN, SIG_IGN);
+	signal(SIGTTOU, SIG_IGN);
+	signal(SIGPIPE, SIG_IGN);
+	/* An inherited SIG_IGN would discard the command's exit status. */
+	signal(SIGCHLD, SIG_DFL);
+	sigemptyset(&set);
+	sigaddset(&set, SIGCHLD);
+	sigaddset(&set, SIGHUP);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGTERM);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
 static int run_command_in_group(struct run_state *run)
@@ -188,36 +277,26 @@ static int run_command_in_group(struct run_state *run)
 		.size = sizeof(ops), .stop = on_group_stop, .start = on_group_start,
 		.ended = on_group_ended,
 	};
-	int signals, ended, ret;
+	pid_t self = getpid(), supervisor;
 	struct vcs_error e;
+	int ret;
 
+	run->signals = open_signals();
+	run->command = mmap(NULL, sizeof(*run->command), PROT_READ | PROT_WRITE,
+			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (run->signals < 0 || run->command == MAP_FAILED || pipe2(run->alive, O_CLOEXEC))
+		return vcsctl_fail(VCSCTL_ERROR, "cannot start the command: %m");
+	run->command->status = SIGNALLED + SIGTERM;
 	if (vcs_register_listener(&run->listener, run->cluster, run->name, &options, &ops, run, &e))
 		return vcsctl_fail_error(&e);
-	/* Ignore job control signals: a stopped process would block the group's recovery. */
-	signal(SIGTSTP, SIG_IGN);
-	signal(SIGTTIN, SIG_IGN);
-	signal(SIGTTOU, SIG_IGN);
-	signals = daemon_open_signalfd(true);
-	ret = command_spawn_paused(run);
-	ended = ret ? -1 : pidfd_open(run->reaper, 0);
-	if (ended < 0) {
-		ret = ret ?: -errno;
-		if (run->reaper > 0)
-			kill(run->reaper, SUBREAPER_SIGKILL);
-		vcs_unregister_listener(run->listener);
-		return vcsctl_fail(VCSCTL_ERROR, "cannot start the command: %s", strerror(-ret));
-	}
-	run_event_loop(run, signals, ended);
-	ret = command_wait(run);
-	subreaper_kill_all();
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	supervisor = fork();
+	if (!supervisor)
+		supervisor_main(run, self);
+	if (supervisor > 0)
+		return wait_for_supervisor(run, supervisor);
+	ret = vcsctl_fail(VCSCTL_ERROR, "cannot start the command: %m");
 	vcs_unregister_listener(run->listener);
-	if (run->ended.err == ECONNABORTED)
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this node was evicted, and the command was killed; see \"vcsctl log %s\"",
-				   run->cluster, run->cluster);
-	if (run->ended.err)
-		return vcsctl_fail(VCSCTL_ERROR, "cannot join the group %s: %s", run->name,
-				   run->ended.text);
 	return ret;
 }
 
@@ -239,7 +318,7 @@ static int run_main(struct vcsctl *ctl, int argc, char **argv)
 		{ 0 }
 	};
 	int at = find_double_dash_arg(argc, argv);
-	struct run_state run = { .ctl = ctl, .command = argv + at + 1 };
+	struct run_state run = { .ctl = ctl, .argv = argv + at + 1 };
 
 	while (vcsctl_getopt(ctl, at, argv, "g:", options) != -1)
 		run.name = optarg;
@@ -261,7 +340,7 @@ const struct vcsctl_cmd cmd_run = {
 "Start this on every node. The first node to do so runs COMMAND; the others wait.\n"
 "When COMMAND exits, or that node leaves or is fenced, the next node takes over.\n"
 "vcsctl exits with the status of COMMAND. COMMAND must stay in the foreground:\n"
-"any processes that it leaves behind are killed.\n"
+"any processes that it leaves behind are terminated.\n"
 "\n"
 "  -g, --group NAME      name of the service; use the same name on every node\n",
 	.run = run_main,
