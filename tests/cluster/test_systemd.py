@@ -3,6 +3,7 @@
 
 import pytest
 
+import support
 from lab import initramfs
 from stack import configuration, gfs2, link_faults, realtime, systemd
 from stack.cluster import Cluster
@@ -71,6 +72,100 @@ def test_unit_state_follows_the_membership(lab):
     systemd.systemctl(second, 'poweroff')
     lab.wait_for('member-left, node 2', 1, 'kernel', since)
     init.wait()
+
+
+def add_mount_programs(archive):
+    """Add what systemd and vcs-unmount.service need to mount and unmount."""
+    root = initramfs.package_root('systemd')
+    generator = next(root.glob('**/system-generators/systemd-fstab-generator'))
+    archive.add_program(generator, f'{systemd.HOME}/system-generators/{generator.name}', root)
+    initramfs.packaged_programs('unmount', 'mount', 'umount', 'findmnt', 'fuser')(archive)
+    for program in 'mount', 'umount':
+        archive.add_link(f'usr/bin/{program}', f'../sbin/{program}')
+    archive.copy('usr/share/vcs/unmount-gfs2', support.TOP / 'packaging/systemd/unmount-gfs2')
+
+
+# Like vcs-guestd, this service is ordered only after remote-fs.target, and is slow to stop.
+SLOW_SERVICE = f'''\
+[Unit]
+After=remote-fs.target vcs-dlmd@lab.service
+[Service]
+WorkingDirectory={gfs2.MOUNT_POINT}
+ExecStart=/bin/sleep 1000
+ExecStop=/bin/sh -c 'sleep 60; echo stopped >result'
+'''
+# This service has no file open, but needs the filesystem when it stops.
+IDLE_SERVICE = f'''\
+[Unit]
+RequiresMountsFor={gfs2.MOUNT_POINT}
+[Service]
+ExecStart=/bin/sleep 1000
+ExecStop=/bin/sh -c 'sleep 60; echo stopped >{gfs2.MOUNT_POINT}/result'
+'''
+# This service leaves a process behind that ignores SIGTERM.
+LEAKING_SERVICE = f'''\
+[Service]
+WorkingDirectory={gfs2.MOUNT_POINT}
+KillMode=process
+ExecStart=/bin/sh -c '(trap "" TERM; echo stopped >result; exec sleep 1000) & wait'
+'''
+ORDERED = '_netdev,x-systemd.after=vcs-dlmd@lab.service'
+# {name: (options in fstab, or None for a mount by hand; the service that uses the filesystem)}
+SHUTDOWNS = {
+    'documented': (ORDERED, SLOW_SERVICE),
+    'nofail': (f'{ORDERED},nofail', SLOW_SERVICE),
+    'noauto': ('noauto,nofail', SLOW_SERVICE),
+    'automount': ('nofail,x-systemd.automount', SLOW_SERVICE),
+    'no-netdev': ('nofail', SLOW_SERVICE),
+    'by-hand': (None, LEAKING_SERVICE),
+    'by-hand-idle': (None, IDLE_SERVICE),
+    'leaked-process': (ORDERED, LEAKING_SERVICE),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=2, providers=['cman'], **gfs2.NEEDS | {'software': [
+    *gfs2.NEEDS['software'], systemd.add_systemd, add_mount_programs]})
+@pytest.mark.parametrize('case', SHUTDOWNS)
+def test_shutdown_unmounts_gfs2_and_leaves(lab, case):
+    options, service = SHUTDOWNS[case]
+    first, second = lab.hosts.values()
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster)
+    first.put(CONF, CLUSTER_CONF)
+    first.run('exec vcsctl cluster create lab')
+    configuration.install(second, {CONF: CLUSTER_CONF, KEY: first.read_bytes(KEY)})
+    first.run('exec vcsctl cluster up lab --no-wait')
+    # Without udev, systemd would wait forever for a device in /dev.
+    second.run(f'mkdir -p {gfs2.MOUNT_POINT}; cp -aL /dev/shared /disk; : >/etc/fstab; '
+               'systemctl enable vcs-dlmd@lab vcs-leave')
+    second.put('/etc/systemd/system/user.service', service)
+    gfs2.load_modules(second)
+    init = systemd.boot(second)
+    wait_for_unit_state(second, 'active', 'member, quorate')
+    gfs2.start_dlmd(cluster, 1)
+    filesystem.mkfs(journals=2)
+    filesystem.mount(1)
+
+    def run_in_namespace(command):
+        second.run(f'exec nsenter --target "$(pidof systemd)" --pid --mount sh -ec "{command}"')
+
+    if options:
+        second.put('/etc/fstab', f'/disk {gfs2.MOUNT_POINT} gfs2 {options} 0 0\n')
+        unit = 'automount' if 'automount' in options else 'mount'
+        run_in_namespace(f'systemctl daemon-reload; systemctl start mnt-gfs2.{unit}')
+    else:
+        run_in_namespace(f'mount -t gfs2 /disk {gfs2.MOUNT_POINT}')
+    run_in_namespace('systemctl start remote-fs.target user')
+    # Outside a shutdown, the unit must leave the filesystem alone.
+    run_in_namespace('systemctl try-restart vcs-unmount || true')
+    gfs2.wait_reported(cluster[1], 'listener list', 'dlm:gfs .*running .*2$')
+
+    since = lab.cursor()
+    systemd.systemctl(second, 'poweroff')
+    init.wait(600)
+    assert lab.events.find('member-left, node 2', 1, 'kernel', since), 'node 2 has not left'
+    assert first.read(f'{gfs2.MOUNT_POINT}/result') == 'stopped'
 
 
 def move_daemons_to_systemd(node):
