@@ -147,8 +147,11 @@ def test_shutdown_unmounts_gfs2_and_leaves(lab, case):
     filesystem.mkfs(journals=2)
     filesystem.mount(1)
 
+    # Look the PID up once: a service that has not reached exec() has the same name.
+    pid = min(map(int, second.run('exec pidof systemd').split()))
+
     def run_in_namespace(command):
-        second.run(f'exec nsenter --target "$(pidof systemd)" --pid --mount sh -ec "{command}"')
+        second.run(f'exec nsenter --target {pid} --pid --mount sh -ec "{command}"')
 
     if options:
         second.put('/etc/fstab', f'/disk {gfs2.MOUNT_POINT} gfs2 {options} 0 0\n')
@@ -158,11 +161,11 @@ def test_shutdown_unmounts_gfs2_and_leaves(lab, case):
         run_in_namespace(f'mount -t gfs2 /disk {gfs2.MOUNT_POINT}')
     run_in_namespace('systemctl start remote-fs.target user')
     # Outside a shutdown, the unit must leave the filesystem alone.
-    run_in_namespace('systemctl try-restart vcs-unmount || true')
+    run_in_namespace('systemctl try-restart vcs-unmount')
     gfs2.wait_reported(cluster[1], 'listener list', 'dlm:gfs .*running .*2$')
 
     since = lab.cursor()
-    systemd.systemctl(second, 'poweroff')
+    run_in_namespace('systemctl poweroff || true')
     init.wait(600)
     assert lab.events.find('member-left, node 2', 1, 'kernel', since), 'node 2 has not left'
     assert first.read(f'{gfs2.MOUNT_POINT}/result') == 'stopped'
