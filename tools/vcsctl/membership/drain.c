@@ -71,9 +71,13 @@ static bool report_listeners(struct vcsctl *ctl, const char *cluster)
 
 		if (listener_ends_in_drain(cluster, listener))
 			continue;
-		fprintf(stderr, "%s: %s\n", name, dlm_group_lockspace_name(name) ?
-			"this lockspace belongs to lvmlockd, to another program, or to a mount that is not visible here" :
-			"a service, such as \"vcsctl run\", is in this group");
+		if (dlm_group_lockspace_name(name))
+			fprintf(stderr,
+				"%s: this lockspace belongs to lvmlockd, to another program, or to a mount that is not visible here\n",
+				name);
+		else
+			fprintf(stderr, "%s: a service, such as \"vcsctl run\", is in this group\n",
+				name);
 		found = true;
 	}
 	json_decref(listeners);
