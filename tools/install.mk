@@ -23,7 +23,7 @@ daemons := vcs-fenced vcs-dlmd@ vcs-pathd vcs-watchdogd \
 # For uninstall, which must also remove the optional daemons.
 all_daemons := vcs-fenced vcs-dlmd vcs-pathd vcs-watchdogd vcs-corosyncd vcs-guestd
 hook := $(DESTDIR)/etc/libvirt/hooks/qemu.d/vcs
-helper_units := vcs@ vcs-leave vcs-fence-test vcs-metrics vcs-dlm-port
+helper_units := vcs@ vcs-leave vcs-unmount vcs-fence-test vcs-metrics vcs-dlm-port
 services := $(helper_units) $(daemons)
 lib := $(DESTDIR)$(LIBDIR)
 include := $(DESTDIR)$(PREFIX)/include/vcs
@@ -73,6 +73,7 @@ install: product $(addprefix $(out)/man/,$(pages))
 	chmod 644 $(udev)/61-vcs-reserve.rules
 	install -D -m 644 -t $(sysctl) $(top)/packaging/sysctl/60-vcs.conf
 	install -m 644 $(top)/packaging/nftables/dlm.nft $(share)
+	install -m 755 $(top)/packaging/systemd/unmount-gfs2 $(share)
 	install -m 644 $(top)/packaging/systemd/*.timer $(units)
 	install -m 644 $(top)/packaging/prometheus/vcs.rules.yml $(doc)
 	for service in $(services); do \

@@ -99,12 +99,10 @@ void subreaper_kill_all(void)
 	while (wait(NULL) > 0);
 }
 
-static _Noreturn void kill_command_and_exit(pid_t command, const struct subreaper *subreaper)
+static _Noreturn void kill_command_and_exit(pid_t command)
 {
 	kill_command_tree(command);
 	subreaper_kill_all();
-	if (subreaper->ended)
-		subreaper->ended(subreaper->arg);
 	_exit(0);
 }
 
@@ -125,8 +123,7 @@ static _Noreturn void exit_with_command_status(const siginfo_t *info)
 	_exit(EXIT_FAILURE);
 }
 
-static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
-					const struct subreaper *subreaper, const sigset_t *all)
+static _Noreturn void supervise_command(pid_t command, pid_t parent_pid, const sigset_t *all)
 {
 	bool killed = false;
 	siginfo_t info;
@@ -135,7 +132,7 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 	while (!reap_orphans_and_poll_command(command, &info)) {
 		sig = sigwaitinfo(all, NULL);
 		if (getppid() != parent_pid)
-			kill_command_and_exit(command, subreaper);
+			kill_command_and_exit(command);
 		if (sig == SUBREAPER_SIGKILL)
 			kill_command_tree(command);
 		else if (sig == SIGTERM)
@@ -150,10 +147,6 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 	if (killed)
 		kill_descendants();
 	waitpid(command, NULL, 0);
-	if (subreaper->ended) {
-		subreaper_kill_all();
-		subreaper->ended(subreaper->arg);
-	}
 	exit_with_command_status(&info);
 }
 
@@ -194,25 +187,20 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 	/* Detach from the parent's terminal. */
 	setsid();
 	command = getppid() != parent_pid || pipe(alive) ? -1 : fork();
-	if (command < 0) {
-		if (subreaper->ended)
-			subreaper->ended(subreaper->arg);
+	if (command < 0)
 		return -1;
-	}
 	if (!command) {
 		close(alive[1]);
 		return setup_command_process(self, alive[0]);
 	}
 	/* Close the inherited sockets, or they would stay open after the parent exits. */
-	if (!subreaper->ended) {
-		dup2(alive[1], 0);
-		close_range(1, ~0U, 0);
-	}
+	dup2(alive[1], 0);
+	close_range(1, ~0U, 0);
 	/*
 	 * Rename the subreaper, so that it survives a "killall" of the parent's name. Lock the
 	 * subreaper's memory, because swapping would delay killing the command.
 	 */
 	prctl(PR_SET_NAME, subreaper->name);
 	mlockall(MCL_CURRENT);
-	supervise_command(command, parent_pid, subreaper, &all);
+	supervise_command(command, parent_pid, &all);
 }

@@ -2,7 +2,7 @@
 /*
  * A subreaper sits between a parent and a command, and kills the command with all its descendants
  * if the parent dies. Without a subreaper, an orphaned fence agent could power off a node that has
- * rejoined, and the command of "vcsctl run" could run on two nodes at once.
+ * rejoined.
  */
 #ifndef LIB_SUBREAPER_H
 #define LIB_SUBREAPER_H
@@ -19,12 +19,6 @@
 struct subreaper {
 	/* The process name of the subreaper, which must differ from the name of the parent. */
 	const char *name;
-	/*
-	 * Optional. Called after the command and all its descendants have exited. If this callback
-	 * is set, the subreaper keeps its inherited file descriptors open.
-	 */
-	void (*ended)(void *arg);
-	void *arg;
 };
 
 /*

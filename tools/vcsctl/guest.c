@@ -10,6 +10,7 @@
 #include "lib/guestd_client.h"
 #include "cluster_lock.h"
 #include "guest.h"
+#include "membership/drain.h"
 #include "module.h"
 #include "node_name.h"
 
@@ -377,7 +378,6 @@ const struct vcsctl_cmd cmd_guest_remove = {
 
 /* vcsctl node drain: migrate the guests away, unmount GFS2, and leave the cluster. */
 
-#define DRAIN_LOCK	"drain"
 /*
  * Delay between taking the drain lock and counting the votes. The previous holder releases the lock
  * before leaving the cluster. Without the delay, that node's vote would still be counted.
@@ -643,17 +643,22 @@ static void release_drain_lock(struct vcsctl *ctl, const char *cluster, struct c
 
 static int drain_guests_and_unmount(struct vcsctl *ctl, const char *cluster, bool forced)
 {
-	int ret = VCSCTL_OK;
+	bool has_guestd = cluster_has_listener(ctl, cluster, GUESTD_GROUP);
+	int ret = drain_check_users(ctl, cluster, has_guestd);
 
-	if (cluster_has_listener(ctl, cluster, GUESTD_GROUP))
-		ret = drain_guests(ctl, cluster, forced);
+	if (ret || !has_guestd)
+		return ret ?: drain_unmount();
+	/* Check again, because a node may fail or a process may start during the migrations. */
+	ret = drain_guests(ctl, cluster, forced);
 	if (ret)
 		return ret;
-	if (system("umount -a -t gfs2"))
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "all managed guests have been moved, but a GFS2 filesystem is still in use; see \"virsh list\" and \"fuser -vm\"");
-	/* Check quorum again, because another node may have failed during the migrations. */
-	return forced ? VCSCTL_OK : refuse_if_leave_loses_quorum(ctl, cluster);
+	ret = forced ? VCSCTL_OK : refuse_if_leave_loses_quorum(ctl, cluster);
+	ret = ret ?: drain_check_users(ctl, cluster, true) ?: drain_unmount();
+	if (ret)
+		fprintf(stderr,
+			"The guests have been moved. Run this command again, or start vcs-guestd@%s to accept guests again.\n",
+			cluster);
+	return ret;
 }
 
 static int drain_main(struct vcsctl *ctl, int argc, char **argv)
