@@ -107,6 +107,9 @@ static int parse_node(const struct nlattr *nest, struct vcs_nodelist_entry *node
 	node->votes = attrs[VCS_A_VOTES] ? nla_get_u32(attrs[VCS_A_VOTES]) : 1;
 	if (attrs[VCS_A_NODELIST_STATE])
 		node->state = nla_get_u32(attrs[VCS_A_NODELIST_STATE]);
+	if (node->nodeid > VCS_NODEID_MAX)
+		return vcs_nl_error(extack, attrs[VCS_A_NODEID], -EINVAL,
+				    "NODEID: above 2147483647, which the DLM cannot use; choose a lower ID");
 	port = attrs[VCS_A_PORT] ? nla_get_u16(attrs[VCS_A_PORT]) : 0;
 	vcs_address_from_attr(&node->addr[0], attrs[VCS_A_ADDRESS], port);
 	nla_for_each_nested(attr, nest, rem) {

@@ -21,19 +21,9 @@ struct vcs_net *vcs_net(struct net *net)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_net);
 
-bool vcs_name_is_valid(const char *name)
-{
-	static const char valid_chars[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
-	size_t len = strnlen(name, VCS_NAME_MAX + 1);
-
-	return len && len <= VCS_NAME_MAX && strspn(name, valid_chars) == len &&
-	       !vcs_name_is_dot_or_dotdot(name);
-}
-
 int vcs_check_name(const char *name)
 {
-	return vcs_name_is_valid(name) && !vcs_cluster_name_is_reserved(name) ? 0 : -EINVAL;
+	return vcs_cluster_name_is_valid(name) ? 0 : -EINVAL;
 }
 EXPORT_SYMBOL_GPL(vcs_check_name);
 

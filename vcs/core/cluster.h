@@ -33,6 +33,7 @@
 #include <linux/workqueue.h>
 #include <net/net_namespace.h>
 #include <linux/vcs_fence.h>
+#include <vcs_join_rules.h>
 #include <vcs_private.h>
 
 #include "incarnation.h"
@@ -187,20 +188,6 @@ void vcs_cluster_put(struct vcs_cluster *cluster);
  */
 struct vcs_cluster *vcs_cluster_get(struct net *net, const char *name);
 struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name);
-bool vcs_name_is_valid(const char *name);
-
-/* /sys/cluster/providers lists the providers, so no cluster may have this name. */
-#define VCS_PROVIDERS_DIR	"providers"
-
-static inline bool vcs_name_is_dot_or_dotdot(const char *name)
-{
-	return !strcmp(name, ".") || !strcmp(name, "..");
-}
-
-static inline bool vcs_cluster_name_is_reserved(const char *name)
-{
-	return vcs_name_is_dot_or_dotdot(name) || !strcmp(name, VCS_PROVIDERS_DIR);
-}
 
 /* Returns true if the provider has reported quorum for the current view (safety.rst, G2). */
 static inline bool vcs_view_is_quorate_locked(struct vcs_cluster *cluster)

@@ -9,140 +9,46 @@
 #include <linux/slab.h>
 #include <linux/string.h>
 #include <vcs_private.h>
-#include <vcs_disk_list.h>
 
 #include "compat.h"
 #include "options.h"
-#include "registry.h"
 
 #define DEFAULT_FENCE_TIMEOUT_S		60
 #define DEFAULT_CALLBACK_TIMEOUT_S	30
-#define SECONDS_MAX			86400
 
-static const char * const on_eviction_names[] = {
-	[VCS_ON_EVICTION_STOP] = "stop",
-	[VCS_ON_EVICTION_REBOOT] = "reboot",
-	[VCS_ON_EVICTION_PANIC] = "panic",
-};
-
-static const char * const timeout_policy_names[] = {
-	[VCS_TIMEOUT_POLICY_REPORT] = "report",
-	[VCS_TIMEOUT_POLICY_EVICT] = "evict",
-	[VCS_TIMEOUT_POLICY_FENCE] = "fence",
-};
-
-static int parse_seconds(const char *value, u32 *ms)
+/* Returns 0, -EINVAL, or -ENOENT if @opt belongs to the provider. */
+static int parse_option(struct vcs_options *options, const char *opt)
 {
-	u32 seconds;
-	int err = kstrtou32(value, 10, &seconds);
+	const struct vcs_option_rule *rule = vcs_option_rule(VCS_OWNER_CORE, opt);
+	const char *value = strchrnul(opt, '=') + 1;
+	bool valid = true;
+	u32 number = 0;
 
-	if (err)
-		return err;
-	if (!seconds || seconds > SECONDS_MAX)
-		return -ERANGE;
-	*ms = seconds * MSEC_PER_SEC;
-	return 0;
-}
-
-static int parse_fence_methods(struct vcs_options *options, const char *value)
-{
-	char *method;
-	size_t len;
-	u32 i;
-
-	options->nr_methods = 0;
-	do {
-		len = strcspn(value, "+");
-		if (len > VCS_NAME_MAX ||
-		    options->nr_methods == VCS_FENCE_METHODS_MAX)
-			return -EINVAL;
-		method = options->methods[options->nr_methods];
-		strscpy(method, value, len + 1);
-		if (!vcs_plugin_name_is_valid(method))
-			return -EINVAL;
-		for (i = 0; i < options->nr_methods; i++)
-			if (!strcmp(options->methods[i], method))
-				return -EINVAL;
-		options->nr_methods++;
-		value += len;
-	} while (*value++);
-	return 0;
-}
-
-static int parse_machine_id(struct vcs_options *options, const char *value)
-{
-	if (strlen(value) != 2 * VCS_MACHINE_ID_LEN)
+	if (rule && !vcs_option_parse(rule, opt, &number))
 		return -EINVAL;
-	return hex2bin(options->machine_id, value, VCS_MACHINE_ID_LEN);
-}
-
-static int parse_disks_option(struct vcs_options *options, const char *value)
-{
-	if (!vcs_disk_list_is_valid(value))
-		return -EINVAL;
-	options->disks = value;
-	return 0;
-}
-
-static int parse_unfence_agent(struct vcs_options *options, const char *value)
-{
-	options->unfence_agent = !strcmp(value, "1");
-	return options->unfence_agent || !strcmp(value, "0") ? 0 : -EINVAL;
-}
-
-static int parse_on_eviction(struct vcs_options *options, const char *value)
-{
-	int index = match_string(on_eviction_names, ARRAY_SIZE(on_eviction_names), value);
-
-	if (index < 0)
-		return index;
-	options->on_eviction = index;
-	return 0;
-}
-
-static int parse_timeout_policy(struct vcs_options *options, const char *value)
-{
-	int index = match_string(timeout_policy_names, ARRAY_SIZE(timeout_policy_names),
-				 value);
-
-	if (index < 0)
-		return index;
-	options->timeout_policy = index;
-	return 0;
-}
-
-static int parse_fence_timeout(struct vcs_options *options, const char *value)
-{
-	return parse_seconds(value, &options->fence_timeout_ms);
-}
-
-static int parse_callback_timeout(struct vcs_options *options, const char *value)
-{
-	return parse_seconds(value, &options->callback_timeout_ms);
-}
-
-static const struct option {
-	const char *prefix;
-	int (*parse)(struct vcs_options *options, const char *value);
-} core_options[] = {
-	{ "on_eviction=",	parse_on_eviction },
-	{ "fence=",		parse_fence_methods },
-	{ "fence_timeout=",	parse_fence_timeout },
-	{ "disks=",		parse_disks_option },
-	{ "unfence_agent=",	parse_unfence_agent },
-	{ "callback_timeout=",	parse_callback_timeout },
-	{ "timeout_policy=",	parse_timeout_policy },
-	{ "machine_id=",	parse_machine_id },
-};
-
-static const struct option *find_option(const char *opt)
-{
-	const struct option *option;
-
-	for (option = core_options; option < core_options + ARRAY_SIZE(core_options); option++)
-		if (str_has_prefix(opt, option->prefix))
-			return option;
-	return NULL;
+	if (str_has_prefix(opt, "on_eviction=")) {
+		options->on_eviction = number;
+	} else if (str_has_prefix(opt, "timeout_policy=")) {
+		options->timeout_policy = number;
+	} else if (str_has_prefix(opt, "unfence_agent=")) {
+		options->unfence_agent = number;
+	} else if (str_has_prefix(opt, "fence_timeout=")) {
+		options->fence_timeout_ms = number * MSEC_PER_SEC;
+	} else if (str_has_prefix(opt, "callback_timeout=")) {
+		options->callback_timeout_ms = number * MSEC_PER_SEC;
+	} else if (str_has_prefix(opt, "fence=")) {
+		options->nr_methods = vcs_fence_methods_parse(options->methods, value);
+		valid = options->nr_methods;
+	} else if (str_has_prefix(opt, "disks=")) {
+		options->disks = value;
+		valid = vcs_disk_list_is_valid(value);
+	} else if (str_has_prefix(opt, "machine_id=")) {
+		valid = strlen(value) == 2 * VCS_MACHINE_ID_LEN &&
+			!hex2bin(options->machine_id, value, VCS_MACHINE_ID_LEN);
+	} else {
+		return -ENOENT;
+	}
+	return valid ? 0 : -EINVAL;
 }
 
 static void options_set_defaults(struct vcs_options *options)
@@ -160,16 +66,16 @@ static void options_set_defaults(struct vcs_options *options)
 static int parse_options(struct vcs_options *options, char *text, char *rest,
 			 char *bad_opt, size_t bad_opt_len)
 {
-	const struct option *option;
 	char *opt, *end = rest;
+	int err;
 
 	while ((opt = strsep(&text, ","))) {
 		if (!*opt)
 			continue;
-		option = find_option(opt);
-		if (!option) {
+		err = parse_option(options, opt);
+		if (err == -ENOENT) {
 			end += sprintf(end, "%s%s", end == rest ? "" : ",", opt);
-		} else if (option->parse(options, opt + strlen(option->prefix))) {
+		} else if (err) {
 			if (bad_opt)
 				strscpy(bad_opt, opt, bad_opt_len);
 			return -EINVAL;

@@ -4,8 +4,7 @@
 #define _VCS_OPTIONS_H
 
 #include <linux/vcs_provider.h>
-
-#define VCS_FENCE_METHODS_MAX 4
+#include <vcs_join_rules.h>
 
 /* What this host does if it is evicted while a stateful listener, such as GFS2, is registered. */
 enum vcs_on_eviction {

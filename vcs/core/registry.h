@@ -3,18 +3,9 @@
 #ifndef _VCS_REGISTRY_H
 #define _VCS_REGISTRY_H
 
-#include <linux/string.h>
 #include <linux/vcs_fence.h>
 #include <linux/vcs_provider.h>
-
-/* Returns true if @name is a valid provider or fence method name, safe to use in a module alias. */
-static inline bool vcs_plugin_name_is_valid(const char *name)
-{
-	size_t len = name ? strnlen(name, VCS_NAME_MAX + 1) : 0;
-
-	return len && len <= VCS_NAME_MAX &&
-	       strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_-") == len;
-}
+#include <vcs_join_rules.h>
 
 /*
  * The get functions look up a provider or fence method by name and pin its module. They return NULL

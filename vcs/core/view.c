@@ -354,6 +354,9 @@ int vcs_view_check_update(const struct vcs_view *old,
 	int err;
 
 	err = check_view_fields(update, reason);
+	/* Only a join fails for this. Rejecting a later view would evict a healthy member. */
+	if (!err && !old && update->members[update->nr_members - 1].nodeid > VCS_NODEID_MAX)
+		err = view_reject(reason, "a node ID is above 2147483647", -EINVAL);
 	if (!err)
 		err = check_uuid_and_generation(old, update, reason);
 	if (!err)
