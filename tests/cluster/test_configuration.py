@@ -16,8 +16,8 @@ OPTIONS = 'heartbeat=100,dead_threshold=20,fence=manual'
 
 # Maps each command that breaks node 3's files to the expected error of "vcsctl cluster up".
 REJECTED_SETTINGS = {
-    add_setting_command('colour = red'): 'lab.conf:5: join failed: "colour=red"',
-    add_setting_command('fence_timeout = x'): "lab.conf:5: OPTIONS: 'fence_timeout=x'",
+    add_setting_command('colour = red'): 'lab.conf:5: unknown option "colour"',
+    add_setting_command('fence_timeout = x'): 'lab.conf:5: fence_timeout: expected a number',
     add_setting_command('dead_threshold = 20'): 'dead_threshold=',
 }
 FILE_ERRORS = {
@@ -219,3 +219,45 @@ def test_cluster_forms_from_a_config_file_with_64_ipv6_nodes(lab):
     for nodeid in nodes.nodeids:
         pending = [fence['nodeid'] for fence in nodes.query(nodeid, 'fence list many')]
         assert sorted(pending) == list(range(4, 65))
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=1)
+def test_check_and_the_kernel_accept_the_same_options(lab):
+    host = lab.hosts[1]
+    host.run('vcsctl cluster create lab node1=10.77.0.1')
+    for options, valid in {
+            'heartbeat=10,join_wait=+3600,profile=default,on_eviction=panic,fence=manual': True,
+            'fence_timeout=86400,timeout_policy=fence,fence_delay=0,auth=key': True,
+            'heartbeat=9': False, 'fence_timeout=4294967297': False, 'wait_for_all=yes': False,
+            'profile=slow': False, 'on_eviction=sto': False, 'fence=a+a': False, 'grace=1': False,
+            'two_node=1': False, 'heartbeat=2000,stall_timeout=1000': False}.items():
+        host.put(CONF, '\n'.join(['[cluster]', *options.split(','), '[node 1]',
+                                  'address = 10.77.0.1']))
+        assert ('FAIL  files' not in host.try_run('exec vcsctl check lab')[1]) == valid, options
+        output = host.try_run(f'exec vcsctl cluster join lab --wait 1 -K {KEY} '
+                              f'-o nodeid=1,peers=1@10.77.0.1,{options}')[1]
+        assert ('join failed' not in output and 'not accepted' not in output) == valid, output
+        host.run('exec vcsctl cluster down lab')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=1)
+def test_node_id_that_the_dlm_cannot_use_is_refused(lab):
+    host = lab.hosts[1]
+    for nodes in ('nodeid=2147483648,peers=1@10.77.0.2',
+                  'nodeid=1,peers=1@10.77.0.1+2147483648@10.77.0.2'):
+        status, output = host.try_run(f'exec vcsctl cluster join lab --wait 5 -o auth=none,{nodes}')
+        assert status and '2147483647' in output
+    host.put(CONF, '[cluster]\nauth = none\n[node 2147483647]\naddress = 10.77.0.1\n')
+    host.run('exec vcsctl cluster up lab --no-wait')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=1)
+def test_metrics_omit_files_that_cannot_name_a_cluster(lab):
+    host = lab.hosts[1]
+    host.run(f"mkdir -p /etc/vcs; cd /etc/vcs; touch 'a\nb.conf' {'x' * 32}.conf lab.conf")
+    samples = [line for line in host.run('exec vcsctl metrics').splitlines()
+               if not line.startswith(('#', 'vcs_version', 'vcs_fence_test_failed'))]
+    assert samples == ['vcs_member{cluster="lab"} 0']

@@ -1,14 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * A strict wrapper around the inih parser. inih reports neither line numbers nor empty sections, so
- * a custom line reader counts the lines and handles the section headers.
- */
+/* Reads a configuration file, and passes its sections and settings to callbacks. */
 #include <ctype.h>
-#include <ini.h>
+#include <errno.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 #include "ini_file.h"
 #include "text.h"
+
+/* In lower case, a misplaced password could pass ini_file_safe_name(). */
+static void hide_folded_key(struct ini_file *ini)
+{
+	const struct ini_line *line = ini->current;
+	char quoted[sizeof(line->name) + 2], rest[sizeof(ini->error)], *at;
+
+	if (ini->is_public || !line || !strcmp(line->name, line->written_name))
+		return;
+	snprintf(quoted, sizeof(quoted), "\"%s\"", line->name);
+	at = strstr(ini->error, quoted);
+	if (!at)
+		return;
+	strcpy(rest, at + strlen(quoted));
+	snprintf(at, ini->error + sizeof(ini->error) - at, "\"***\"%.500s", rest);
+}
 
 int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 {
@@ -22,6 +36,7 @@ int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(ini->error + len, sizeof(ini->error) - len, fmt, ap);
 	va_end(ap);
+	hide_folded_key(ini);
 	return -1;
 }
 
@@ -32,10 +47,17 @@ const char *ini_file_safe_name(const char *text)
 	return text[len] || len > 40 ? "***" : text;
 }
 
+static const char *printable_name(const struct ini_file *ini, const char *name)
+{
+	if (ini->current)
+		name = ini->current->written_name;
+	return ini->is_public ? name : ini_file_safe_name(name);
+}
+
 int ini_file_fail_unknown_section(struct ini_file *ini, const char *name)
 {
 	return ini_file_fail(ini, "unknown section [%s]: valid sections are %s",
-			     ini_file_safe_name(name), ini->sections);
+			     printable_name(ini, name), ini->sections);
 }
 
 int ini_file_fail_duplicate_key(struct ini_file *ini, const char *key)
@@ -60,37 +82,22 @@ uint32_t ini_file_section_nodeid(const char *name)
 	return nodeid;
 }
 
-/* inih callback; returns 0 on error. */
-static int validate_and_dispatch_key(void *arg, const char *section, const char *key,
-				     const char *value)
+static void dispatch_setting(struct ini_file *ini, const struct ini_line *line)
 {
-	struct ini_file *ini = arg;
-	const char *c;
-
-	(void)section;
-	if (ini->failed)
-		return 0;
 	if (!*ini->section)
 		ini_file_fail(ini, "\"%s\" is outside any section: valid sections are %s",
-			      ini_file_safe_name(key), ini->sections);
-	for (c = value; *c; c++)
+			      printable_name(ini, line->name), ini->sections);
+	for (const char *c = line->value; *c; c++)
 		if (iscntrl((unsigned char)*c))
 			ini_file_fail(ini, "\"%s\": the value contains a control character",
-				      ini_file_safe_name(key));
-	return !ini->failed && !(ini->on_key && ini->on_key(ini, key, value));
+				      printable_name(ini, line->name));
+	if (!ini->failed && ini->on_key)
+		ini->on_key(ini, line->name, line->value);
 }
 
-static void parse_section_header(struct ini_file *ini, const char *line)
+static void dispatch_section(struct ini_file *ini, const char *name)
 {
-	size_t len = strcspn(line + 1, "]\n");
-	char name[sizeof(ini->section)];
-
-	if (line[1 + len] != ']') {
-		ini_file_fail(ini, "missing ] after the section name");
-		return;
-	}
-	snprintf(name, sizeof(name), "%.*s", (int)len, line + 1);
-	if (!len || len >= sizeof(name)) {
+	if (!*name || strlen(name) >= sizeof(ini->section)) {
 		ini_file_fail_unknown_section(ini, name);
 		return;
 	}
@@ -99,38 +106,49 @@ static void parse_section_header(struct ini_file *ini, const char *line)
 		ini->on_section(ini, ini->section);
 }
 
-static char *read_line(char *line, int size, void *arg)
+static void dispatch_lines(struct ini_file *ini, const char *text)
 {
-	struct ini_file *ini = arg;
-	size_t len;
+	struct ini_line line;
 
-	if (ini->failed || !fgets(line, size, ini->file))
-		return NULL;
-	ini->line++;
-	len = strlen(line);
-	if (len && line[len - 1] != '\n' && !feof(ini->file))
-		ini_file_fail(ini, "the line is longer than %d characters", size - 2);
-	/* Reject an indented line, which inih would append to the previous value. */
-	else if ((line[0] == ' ' || line[0] == '\t') && line[strspn(line, " \t\r\n")])
-		ini_file_fail(ini, "a line must not begin with whitespace");
-	else if (line[0] == '[')
-		parse_section_header(ini, line);
-	return ini->failed ? NULL : line;
+	ini->current = &line;
+	while (*text && !ini->failed) {
+		text = ini_line_parse(&line, text);
+		ini->line++;
+		if (line.error)
+			ini_file_fail(ini, "%s", line.error);
+		else if (line.type == INI_LINE_SECTION)
+			dispatch_section(ini, line.name);
+		else if (line.type == INI_LINE_SETTING)
+			dispatch_setting(ini, &line);
+	}
+	ini->current = NULL;
+	explicit_bzero(&line, sizeof(line));
 }
 
 int ini_file_read(struct ini_file *ini)
 {
-	int bad;
+	char *bytes = malloc(INI_FILE_SIZE_MAX + 1), *text = NULL;
+	size_t len = bytes ? fread(bytes, 1, INI_FILE_SIZE_MAX + 1, ini->file) : 0;
 
 	ini->line = 0;
 	ini->failed = false;
 	ini->section[0] = '\0';
-	bad = ini_parse_stream(read_line, ini, validate_and_dispatch_key, ini);
-	if (bad > 0 && !ini->failed) {
-		ini->line = bad;
-		ini_file_fail(ini, "expected [section] or key = value");
-	} else if (bad < 0) {
-		ini_file_fail(ini, "read error");
+	if (len > INI_FILE_SIZE_MAX)
+		ini_file_fail(ini, "the file is larger than 1 MiB");
+	else if (!bytes || ferror(ini->file))
+		ini_file_fail(ini, "read error: %s", strerror(errno));
+	else
+		text = text_decode(bytes, len, &ini->line);
+	if (text) {
+		ini->line = 0;
+		dispatch_lines(ini, text);
+		explicit_bzero(text, strlen(text));
+	} else {
+		ini_file_fail(ini, "a NUL byte or a damaged character; save the file as UTF-8");
 	}
+	if (bytes)
+		explicit_bzero(bytes, len);
+	free(bytes);
+	free(text);
 	return ini->failed ? -1 : 0;
 }

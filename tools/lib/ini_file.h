@@ -6,13 +6,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include "ini_line.h"
 
 #define INI_FILE_ERROR_MAX	512
+#define INI_FILE_SIZE_MAX	(1 << 20)
 
 struct ini_file {
 	const char *name;	/* file name, for error messages */
 	FILE *file;
 	const char *sections;	/* list of valid sections, for error messages */
+	/* The file holds no secrets, so error messages may quote it. */
+	bool is_public;
 	/* The callbacks return 0, or the result of ini_file_fail(). Either may be NULL. */
 	int (*on_section)(struct ini_file *ini, const char *section);
 	int (*on_key)(struct ini_file *ini, const char *key, const char *value);
@@ -22,6 +26,8 @@ struct ini_file {
 	bool failed;
 	char error[INI_FILE_ERROR_MAX];
 	char section[64];
+	/* The line for which a callback is running, or NULL. */
+	const struct ini_line *current;
 };
 
 /* Returns 0, or -1 with a message in @ini->error. */

@@ -4,6 +4,7 @@
  * pass control characters (ASCII, or U+0080 to U+009F) to a terminal.
  */
 #include <errno.h>
+#include <iconv.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,6 +40,44 @@ void text_sanitize(char *text)
 			c += len;
 		}
 	}
+}
+
+/* Appends at most 1.5 times *@len bytes to *@to, and subtracts what it converted from *@len. */
+static void convert_utf16(const char *bytes, size_t *len, char **to)
+{
+	iconv_t converter = iconv_open("UTF-8", "UTF-16");
+	size_t room = *len / 2 * 3;
+
+	if (converter == (iconv_t)-1)
+		return;
+	iconv(converter, (char **)&bytes, len, to, &room);
+	iconv_close(converter);
+}
+
+char *text_decode(const char *bytes, size_t len, int *bad_line)
+{
+	char *text = calloc(2, len + 1), *end = text;
+	size_t skip = len >= 3 && !memcmp(bytes, "\ufeff", 3) ? 3 : 0;
+
+	*bad_line = 1;
+	if (!text)
+		return NULL;
+	if (len >= 2 && (!memcmp(bytes, "\xff\xfe", 2) || !memcmp(bytes, "\xfe\xff", 2))) {
+		convert_utf16(bytes, &len, &end);
+	} else {
+		end = mempcpy(text, bytes + skip, len - skip);
+		len = 0;
+	}
+	if (!strchr(text, '\n'))
+		for (char *c = text; (c = strchr(c, '\r'));)
+			*c = '\n';
+	if (!len && text + strlen(text) == end)
+		return text;
+	for (const char *c = text; *c; c++)
+		*bad_line += *c == '\n';
+	explicit_bzero(text, end - text);
+	free(text);
+	return NULL;
 }
 
 bool text_parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *number)

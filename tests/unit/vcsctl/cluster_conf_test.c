@@ -49,6 +49,18 @@ static void valid_file_is_parsed(void **state)
 	conf_free(&conf);
 }
 
+static void option_case_matters_only_to_a_separately_installed_provider(void **state)
+{
+	struct conf conf;
+	char error[512];
+
+	assert_int_equal(parse_conf(&conf, "[cluster]\nFence=manual\nMotto=a\nprovider=other\n",
+				    error, sizeof(error)), 0);
+	assert_string_equal(conf.options[0].text, "fence=manual");
+	assert_string_equal(conf.options[1].text, "Motto=a");
+	conf_free(&conf);
+}
+
 static const struct {
 	const char *text, *error;
 } invalid_files[] = {
@@ -170,6 +182,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(valid_file_is_parsed),
+		cmocka_unit_test(option_case_matters_only_to_a_separately_installed_provider),
 		cmocka_unit_test(invalid_file_is_rejected),
 		cmocka_unit_test(host_is_matched_to_node_by_address_or_name),
 		cmocka_unit_test(host_whose_name_and_address_match_different_nodes_is_refused),

@@ -52,7 +52,7 @@ static void invalid_key_is_refused(void **state)
 	assert_int_not_equal(read_key_file(HEX, 31, 0600, key), 0);
 	assert_int_not_equal(read_key_file(HEX, 33, 0600, key), 0);
 	assert_int_not_equal(read_key_file(HEX "0", 65, 0600, key), 0);
-	assert_int_not_equal(read_key_file(HEX "\n\n", 66, 0600, key), 0);
+	assert_int_not_equal(read_key_file(HEX "\n0", 66, 0600, key), 0);
 	assert_int_not_equal(read_key_file(HEX HEX, 128, 0600, key), 0);
 	assert_int_not_equal(read_key_file("g" HEX, 64, 0600, key), 0);
 	assert_int_not_equal(read_key_file("@" HEX, 64, 0600, key), 0);

@@ -59,7 +59,7 @@ def test_check_reports_unknown_cluster_options(shell, write):
 def test_check_accepts_every_option_of_the_core_and_of_cman(shell, write):
     sources = ''.join((support.TOP / directory / 'options.c').read_text()
                       for directory in ('vcs/core', 'cman_plugin'))
-    keys = set(re.findall(r'"(\w+)=(?:",\t+parse_|%s" \})', sources))
+    keys = set(re.findall(r'"(\w+)=(?:"\)\) \{|%s" \})', sources))
     assert {'fence', 'heartbeat'} <= keys
     # These options are not allowed in the file.
     keys -= {'bind', 'disks', 'machine_id', 'nodeid', 'peers'}

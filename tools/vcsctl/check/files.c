@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include <time.h>
+#include "vcsctl/config/join_check.h"
 #include "vcsctl/node_name.h"
 #include "check.h"
 
@@ -50,45 +51,9 @@ static void check_files_unmodified_since_join(struct check *check)
 				     paths[i]);
 }
 
-/* Returns true if vcs/core/options.c or cman_plugin/options.c accepts @key from NAME.conf. */
-static bool is_cman_join_option(const char *key)
+static void report_join_error(void *check, const char *message)
 {
-	static const char *const keys[] = {
-		"auth", "callback_timeout", "dead_threshold", "fence", "fence_delay",
-		"fence_timeout", "heartbeat", "join_wait", "on_eviction", "port", "profile",
-		"reboot_fences", "stall_timeout", "tie_breaker", "timeout_policy", "two_node",
-		"unfence_agent", "wait_for_all",
-	};
-
-	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
-		if (!strcmp(key, keys[i]))
-			return true;
-	return false;
-}
-
-/*
- * The kernel validates the options only during a join, which may not happen before the next boot.
- * The options of other providers are defined by their own modules or daemons, and are not checked.
- */
-static void check_join_options_are_known(struct check *check)
-{
-	const struct conf *conf = check->conf;
-	char key[sizeof(conf->options->text)];
-
-	if (strcmp(conf->provider, "cman"))
-		return;
-	for (size_t i = 0; i < conf->nr_options; i++) {
-		const struct conf_option *option = &conf->options[i];
-
-		snprintf(key, sizeof(key), "%.*s", (int)strcspn(option->text, "="), option->text);
-		if (!is_cman_join_option(key))
-			check_report(check, CHECK_FAIL, "files",
-				     "%s:%d: unknown option \"%s\" in [cluster], so the next join will fail; %s",
-				     conf->path, option->line, ini_file_safe_name(key),
-				     strcmp(key, "failure_timeout") ?
-				     "correct or delete the line; see vcs-cluster.conf(5)" :
-				     "delete the line, and use \"vcsctl cluster set\" instead");
-	}
+	check_report(check, CHECK_FAIL, "files", "%s", message);
 }
 
 void check_config_files(struct check *check)
@@ -106,7 +71,7 @@ void check_config_files(struct check *check)
 			     node_label_with_id(check->ctl, conf->path, check->self->nodeid));
 	else
 		check_report(check, CHECK_OK, "files", "%s", conf->path);
-	check_join_options_are_known(check);
+	conf_find_join_errors(conf, report_join_error, check);
 	if (check->cluster)
 		check_files_unmodified_since_join(check);
 	if (reason)

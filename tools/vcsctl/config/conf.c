@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Locating and parsing the configuration file and the key file of a cluster. Node sections are
- * validated here; the entries of [cluster] are join options, which the kernel validates.
+ * validated here; the entries of [cluster] are join options; see join_check.c.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -12,11 +12,12 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "../../../include/vcs_disk_list.h"
+#include "../../../include/vcs_join_rules.h"
 #include "lib/fence_agent.h"
 #include "lib/fence_conf.h"
 #include "lib/text.h"
 #include "vcsctl/vcsctl.h"
+#include "address.h"
 #include "conf.h"
 
 #define SUFFIX		".conf"
@@ -28,6 +29,8 @@ struct conf_parser {
 	/* The node whose section is being parsed, or NULL in the [cluster] section. */
 	struct conf_node *node;
 	bool in_cluster;
+	size_t nr_disks;
+	size_t options_len;
 };
 
 static void *array_append_zeroed(void *array, size_t nr, size_t size)
@@ -60,10 +63,10 @@ static int parse_section(struct ini_file *file, const char *section)
 	}
 	if (strncmp(section, "node ", 5))
 		return ini_file_fail_unknown_section(file, section);
-	if (!nodeid)
+	if (!nodeid || nodeid > VCS_NODEID_MAX)
 		return ini_file_fail(file,
-				     "[%s]: the node ID must be a positive number, as in [node 1]",
-				     section);
+				     "[%s]: the node ID must be a number from 1 to %u, as in [node 1]",
+				     section, VCS_NODEID_MAX);
 	for (i = 0; i < conf->nr_nodes; i++)
 		if (conf->nodes[i].nodeid == nodeid)
 			return ini_file_fail(file,
@@ -83,12 +86,13 @@ static int parse_section(struct ini_file *file, const char *section)
 static int parse_node_address(struct ini_file *file, struct conf_node *node, unsigned int link,
 			      const char *key, const char *value)
 {
+	const char *cause;
+
 	if (node->links[link].family)
 		return ini_file_fail_duplicate_key(file, key);
-	if (!link_addr_parse(&node->links[link], value))
-		return ini_file_fail(file,
-				     "%s: \"%.80s\" is not a valid IP address; host names are not accepted, so look up the address with \"getent hosts NAME\"",
-				     key, value);
+	cause = node_address_parse(&node->links[link], value);
+	if (cause)
+		return ini_file_fail(file, "%s: \"%.80s\" %s", key, value, cause);
 	node->family = node->links[0].family;
 	node->addr = node->links[0].addr;
 	return 0;
@@ -126,14 +130,14 @@ static int parse_node_entry(struct ini_file *file, struct conf_node *node,
 	}
 	return ini_file_fail(file,
 			     "unknown key \"%s\" in [%s]; valid keys are name, address, link1 to link3, port and votes",
-			     ini_file_safe_name(key), file->section);
+			     file->current->written_name, file->section);
 }
 
-static bool option_has_key(const char *option, const char *key)
+bool conf_option_has_key(const struct conf_option *option, const char *key)
 {
 	size_t len = strlen(key);
 
-	return !strncmp(option, key, len) && option[len] == '=';
+	return !strncmp(option->text, key, len) && option->text[len] == '=';
 }
 
 bool is_valid_wwid(const char *name)
@@ -158,6 +162,8 @@ static int parse_disk_entry(struct ini_file *file, struct conf *conf, const char
 				     "disk: expected the WWID from /sys/block/sdX/device/wwid, such as naa.6001405f3c1a7, or an nvme-eui.* or nvme-uuid.* name from /dev/disk/by-id");
 	if (vcs_disk_list_find(conf->disks, disk.name, &other))
 		return ini_file_fail(file, "disk: %s is listed twice", disk.name);
+	if (++((struct conf_parser *)file)->nr_disks > VCS_DISKS_MAX)
+		return ini_file_fail(file, "too many disks; the limit is %d", VCS_DISKS_MAX);
 	if (asprintf(&disks, "%s%s%s", conf->disks ?: "", conf->disks ? "+" : "", entry) < 0)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	free(conf->disks);
@@ -171,6 +177,8 @@ static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
 	static const char *const per_node_keys[] = {
 		"nodeid", "machine_id", "bind",
 	};
+	struct conf_parser *parser = (struct conf_parser *)file;
+	const struct ini_line *line = file->current;
 	struct conf_option *option;
 	size_t i;
 
@@ -187,8 +195,7 @@ static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
 		return ini_file_fail(file, "the cluster key belongs in a separate file, %s",
 				     conf->key_path);
 	if (!*value || strpbrk(value, ","))
-		return ini_file_fail(file, "the value of \"%s\" is empty or contains a comma",
-				     ini_file_safe_name(key));
+		return ini_file_fail(file, "the value of \"%s\" is empty or contains a comma", key);
 	if (!strcmp(key, "disk"))
 		return parse_disk_entry(file, conf, value);
 	if (!strcmp(key, "disks"))
@@ -197,22 +204,26 @@ static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
 	if (!strcmp(key, "provider")) {
 		if (*conf->provider)
 			return ini_file_fail_duplicate_key(file, key);
-		if (strlen(value) >= sizeof(conf->provider))
-			return ini_file_fail(file, "provider: \"%.40s\" is too long", value);
+		if (!vcs_plugin_name_is_valid(value))
+			return ini_file_fail(file,
+					     "provider: expected cman, userbridge or another name in lower case, not \"%.40s\"",
+					     value);
 		strcpy(conf->provider, value);
 		return 0;
 	}
+	parser->options_len += strlen(key) + strlen(value) + strlen("=,");
+	if (parser->options_len > VCS_OPTIONS_MAX + 1)
+		return ini_file_fail(file, "the options exceed %d characters", VCS_OPTIONS_MAX);
 	for (i = 0; i < conf->nr_options; i++)
-		if (option_has_key(conf->options[i].text, key))
+		if (conf_option_has_key(&conf->options[i], key))
 			return ini_file_fail_duplicate_key(file, key);
 	conf->options = array_append_zeroed(conf->options, conf->nr_options,
 					    sizeof(*conf->options));
 	option = &conf->options[conf->nr_options++];
 	option->line = file->line;
-	if (snprintf(option->text, sizeof(option->text), "%s=%s", key, value) >=
-	    (int)sizeof(option->text))
-		return ini_file_fail(file, "\"%s\": the value is too long",
-				     ini_file_safe_name(key));
+	option->is_ambiguous = line->had_quotes || line->had_hash_comment;
+	strcpy(option->written_key, line->written_name);
+	snprintf(option->text, sizeof(option->text), "%s=%s", key, value);
 	if (!strcmp(option->text, "auth=none"))
 		conf->no_key = true;
 	return 0;
@@ -240,8 +251,8 @@ static const struct link_addr *find_common_address(const struct conf_node *node,
 	const struct link_addr *a, *b;
 
 	for (a = node->links; a < node->links + VCS_LINKS_MAX; a++)
-		for (b = other->links; b < other->links + VCS_LINKS_MAX; b++)
-			if (a != b && a->family && node->port == other->port &&
+		for (b = other->links; a->family && b < other->links + VCS_LINKS_MAX; b++)
+			if (a != b && b->family && node->port == other->port &&
 			    link_addr_equal(a, b))
 				return a;
 	return NULL;
@@ -294,6 +305,24 @@ static bool provider_uses_key(const struct conf *conf)
 	return !strcmp(conf->provider, "cman") || !lstat(conf->key_path, &st) || errno != ENOENT;
 }
 
+/* Only a separately installed provider knows whether case, quotes and # matter in its options. */
+static int keep_provider_options_as_written(struct ini_file *file, struct conf *conf)
+{
+	if (!strcmp(conf->provider, "cman") || !strcmp(conf->provider, "userbridge"))
+		return 0;
+	for (struct conf_option *o = conf->options; o < conf->options + conf->nr_options; o++) {
+		if (vcs_option_rule(VCS_OWNER_CORE, o->text) || conf_option_has_key(o, "fence"))
+			continue;
+		file->line = o->line;
+		if (o->is_ambiguous)
+			return ini_file_fail(file,
+					     "the value has quotes or a # comment; remove them, or write \"%s " INI_LITERAL " = VALUE\" if they are part of the value",
+					     o->written_key);
+		memcpy(o->text, o->written_key, strlen(o->written_key));
+	}
+	return 0;
+}
+
 static int conf_set_defaults_and_validate(struct ini_file *file, struct conf *conf)
 {
 	size_t i;
@@ -311,14 +340,14 @@ static int conf_set_defaults_and_validate(struct ini_file *file, struct conf *co
 		if (conf->nodes[i].votes == UINT32_MAX)
 			conf->nodes[i].votes = 1;
 	}
-	return 0;
+	return keep_provider_options_as_written(file, conf);
 }
 
 int conf_parse(struct conf *conf, FILE *stream, char *error, size_t len)
 {
 	struct conf_parser r = {
 		.file = {
-			.name = conf->path, .file = stream,
+			.name = conf->path, .file = stream, .is_public = true,
 			.sections = "[cluster] and [node N]",
 			.on_section = parse_section, .on_key = conf_parse_key_value,
 		},
@@ -419,12 +448,12 @@ bool conf_node_is_witness(const struct conf *conf, uint32_t nodeid)
 
 uint16_t conf_port(const struct conf *conf)
 {
-	uint32_t port;
-	size_t i;
+	const struct vcs_option_rule *rule = vcs_option_rule(VCS_OWNER_CMAN, "port=");
+	unsigned int port;
 
-	for (i = 0; i < conf->nr_options; i++)
-		if (option_has_key(conf->options[i].text, "port") &&
-		    text_parse_u32(conf->options[i].text + strlen("port="), 1, UINT16_MAX, &port))
+	for (size_t i = 0; i < conf->nr_options; i++)
+		if (conf_option_has_key(&conf->options[i], "port") &&
+		    vcs_option_parse(rule, conf->options[i].text, &port))
 			return port;
 	return CONF_PORT;
 }
@@ -538,7 +567,8 @@ void conf_locate(struct conf *conf, const char *name)
  * messages never quote the contents.
  */
 
-#define HEX_LEN (2 * VCS_KEY_LEN)
+#define HEX_LEN		(2 * VCS_KEY_LEN)
+#define KEY_FILE_MAX	512
 
 static _Thread_local char key_error[400];
 
@@ -574,13 +604,23 @@ static int key_from_hex(const char *text, unsigned char *key)
 
 static int key_decode(const char *buf, ssize_t len, unsigned char *key)
 {
+	static const char blanks[] = " \t\r\n";
+	int bad_line, ret = -1;
+	char *text, *hex;
+
 	if (len == VCS_KEY_LEN) {
 		memcpy(key, buf, VCS_KEY_LEN);
 		return 0;
 	}
-	if (len == HEX_LEN + 1 && buf[HEX_LEN] == '\n')
-		len--;
-	return len == HEX_LEN ? key_from_hex(buf, key) : -1;
+	text = len <= KEY_FILE_MAX ? text_decode(buf, len, &bad_line) : NULL;
+	if (!text)
+		return -1;
+	hex = text + strspn(text, blanks);
+	if (strcspn(hex, blanks) == HEX_LEN && !hex[HEX_LEN + strspn(hex + HEX_LEN, blanks)])
+		ret = key_from_hex(hex, key);
+	explicit_bzero(text, strlen(text));
+	free(text);
+	return ret;
 }
 
 static int key_check_permissions(int fd, const char *path)
@@ -602,7 +642,7 @@ static int key_check_permissions(int fd, const char *path)
 const char *vcsctl_try_read_key(const char *path, unsigned char *key)
 {
 	static const unsigned char zeros[VCS_KEY_LEN];
-	char buf[HEX_LEN + 2];
+	char buf[KEY_FILE_MAX + 1];
 	ssize_t len;
 	int fd, ret;
 

@@ -16,6 +16,8 @@
 #define CONF_PORT	5440	/* default UDP port of the cman provider */
 /* Maximum number of nodes, the same as in the kernel. */
 #define CONF_NODES_MAX	1024
+#define CONF_NAME_RULE \
+	"a cluster name has up to 31 letters, digits, dots, hyphens and underscores, and is not \"providers\""
 
 struct conf_node {
 	uint32_t nodeid;
@@ -34,6 +36,9 @@ struct conf_node {
 struct conf_option {
 	int line;
 	char text[256];		/* key=value */
+	/* What a separately installed provider needs to know about the line; see struct ini_line. */
+	char written_key[INI_LINE_MAX + 1];
+	bool is_ambiguous;
 };
 
 struct conf {
@@ -75,6 +80,7 @@ bool conf_has_other_clusters(const struct conf *conf);
 bool conf_node_is_witness(const struct conf *conf, uint32_t nodeid);
 /* Returns the cluster's default UDP port, for nodes whose section has no "port" key. */
 uint16_t conf_port(const struct conf *conf);
+bool conf_option_has_key(const struct conf_option *option, const char *key);
 /* Returns NULL if @nodeid is not configured. */
 const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
 /* Returns "[node N]" for @nodeid, followed by the node's name if it has one. */

@@ -8,9 +8,10 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "../../../include/vcs_join_rules.h"
 #include "vcsctl/interface.h"
 #include "vcsctl/probe.h"
-#include "conf.h"
+#include "join_check.h"
 
 static void write_initial_conf(FILE *file, const struct conf *conf, const struct host *hosts,
 			       int nr)
@@ -37,6 +38,30 @@ static void write_initial_conf(FILE *file, const struct conf *conf, const struct
 			fprintf(file, "link%d = %s\n", link,
 				link_addr_text(&hosts[i].links[link], text));
 	}
+}
+
+/* Check the file that write_initial_conf() would write. Returns an exit code. */
+static int check_initial_conf(const struct conf *conf, const struct host *hosts, int nr)
+{
+	char *text, error[INI_FILE_ERROR_MAX];
+	struct conf parsed = *conf;
+	size_t len;
+	FILE *file = open_memstream(&text, &len);
+	int ret;
+
+	if (file) {
+		write_initial_conf(file, conf, hosts, nr);
+		file = fclose(file) ? NULL : fmemopen(text, len, "r");
+	}
+	if (!file)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	snprintf(parsed.path, sizeof(parsed.path), "cannot create %s.conf", conf->cluster);
+	ret = conf_parse(&parsed, file, error, sizeof(error)) ?
+	      vcsctl_fail(VCSCTL_USAGE, "%s", error) : conf_check_joinable(&parsed);
+	conf_free(&parsed);
+	fclose(file);
+	free(text);
+	return ret;
 }
 
 #define EXISTS_HINT \
@@ -167,11 +192,18 @@ static int create_main(struct vcsctl *ctl, int argc, char **argv)
 	if (nr < 0)
 		vcsctl_usage(ctl, "specify a cluster name and its nodes");
 	conf_locate(&conf, argv[optind]);
+	/* A leading hyphen would look like an option, and a leading dot would hide the files. */
+	if (!vcs_cluster_name_is_valid(conf.cluster) || strchr("-.", *conf.cluster))
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "invalid name \"%s\": " CONF_NAME_RULE "; it must not start with a dot or a hyphen",
+				   conf.cluster);
 	hosts = calloc(nr + 1, sizeof(*hosts));
 	if (!hosts)
 		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
 	for (i = 0; i < nr && !ret; i++)
 		ret = host_parse(argv[optind + 1 + i], &hosts[i]);
+	if (!ret && nr)
+		ret = check_initial_conf(&conf, hosts, nr);
 	if (!ret)
 		ret = create_cluster_files(&conf, hosts, nr);
 	if (!ret)

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * In-place editing of configuration files, and the export and import of fence.conf sections. The
- * line syntax matches lib/ini_file.c.
- */
+/* In-place editing of configuration files, and the export and import of fence.conf sections. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -13,12 +10,11 @@
 #include <unistd.h>
 #include "lib/fence_conf.h"
 #include "lib/file.h"
+#include "lib/text.h"
 #include "vcsctl/vcsctl.h"
 #include "edit.h"
 
-#define FILE_MAX	(1 << 20)
-
-char *read_regular_file(const char *path, size_t *len)
+static char *read_bytes(const char *path, size_t *len)
 {
 	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK), err = EINVAL;
@@ -27,7 +23,7 @@ char *read_regular_file(const char *path, size_t *len)
 
 	if (fd < 0)
 		return NULL;
-	if (!fstat(fd, &st) && S_ISREG(st.st_mode) && st.st_size <= FILE_MAX) {
+	if (!fstat(fd, &st) && S_ISREG(st.st_mode) && st.st_size <= INI_FILE_SIZE_MAX) {
 		err = EIO;
 		text = calloc(1, st.st_size + 1);
 	}
@@ -36,9 +32,23 @@ char *read_regular_file(const char *path, size_t *len)
 		text = NULL;
 	}
 	close(fd);
-	if (text && len)
+	if (text)
 		*len = st.st_size;
 	errno = err;
+	return text;
+}
+
+char *read_regular_file(const char *path, size_t *len)
+{
+	size_t size;
+	char *bytes = read_bytes(path, len ?: &size), *text;
+	int bad_line;
+
+	if (!bytes || len)
+		return bytes;
+	text = text_decode(bytes, size, &bad_line);
+	free(bytes);
+	errno = EILSEQ;
 	return text;
 }
 
@@ -48,9 +58,19 @@ static const char *next_line(const char *line)
 	return line + !!*line;
 }
 
-static bool line_is_key_value(const char *line)
+static enum ini_line_type line_type(const char *text)
 {
-	return !strchr("#;[ \t\r\n", *line);
+	struct ini_line line;
+
+	ini_line_parse(&line, text);
+	return line.type;
+}
+
+static bool line_has_name(struct ini_line *line, const char *text, enum ini_line_type type,
+			  const char *name)
+{
+	ini_line_parse(line, text);
+	return line->type == type && !strcmp(line->name, name);
 }
 
 /*
@@ -59,16 +79,16 @@ static bool line_is_key_value(const char *line)
  */
 static const char *section_find(const char *text, const char *section, const char **end)
 {
-	size_t len = strlen(section);
+	struct ini_line header;
 	const char *line;
 
-	while (*text && (*text != '[' || strncmp(text + 1, section, len) || text[1 + len] != ']'))
+	while (*text && !line_has_name(&header, text, INI_LINE_SECTION, section))
 		text = next_line(text);
 	if (!*text)
 		return NULL;
 	*end = next_line(text);
-	for (line = *end; *line && *line != '['; line = next_line(line))
-		if (line_is_key_value(line))
+	for (line = *end; *line && line_type(line) != INI_LINE_SECTION; line = next_line(line))
+		if (line_type(line) == INI_LINE_SETTING)
 			*end = next_line(line);
 	return text;
 }
@@ -100,13 +120,13 @@ static const char *section_find_or_add(char **text, const char *section, const c
 static char *edit_get_section(const char *text, const char *section)
 {
 	const char *end, *line = section_find(text, section, &end);
-	char *body = line ? calloc(1, end - line + 1) : NULL;
+	char *body = line ? calloc(1, end - line + 2) : NULL, *to = body;
 
 	if (line && !body)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	for (; line && line < end; line = next_line(line))
-		if (line_is_key_value(line))
-			sprintf(strchr(body, '\0'), "%.*s\n", (int)strcspn(line, "\n"), line);
+		if (line_type(line) == INI_LINE_SETTING)
+			to += sprintf(to, "%.*s\n", (int)strcspn(line, "\n"), line);
 	return body;
 }
 
@@ -121,39 +141,58 @@ void edit_set_section(char **text, const char *section, const char *body)
 		text_splice(text, start - (start - *text > 1 && start[-2] == '\n'), end, "");
 }
 
-void edit_set_key(char **text, const char *section, const char *key, const char *value)
+/*
+ * Replace the setting at @at, keeping its indentation and comment, or add one if @at is the @end of
+ * the section. Delete the setting if @value is NULL.
+ */
+static void setting_replace(char **text, const char *at, const char *end, const char *key,
+			    const char *value)
 {
-	const char *end, *line = section_find_or_add(text, section, &end);
-	size_t len = strlen(key);
-	char entry[512] = "";
+	struct ini_line old = { .tail = "" }, new;
+	const char *next = at < end ? ini_line_parse(&old, at) : end;
+	int indent = at < end ? strspn(at, " \t") : 0;
+	char *entry = NULL;
 
-	if (value)
-		snprintf(entry, sizeof(entry), "%s = %s\n", key, value);
-	while (line < end && (strncmp(line, key, len) || !strchr(" \t=:", line[len])))
-		line = next_line(line);
-	text_splice(text, line, line < end ? next_line(line) : end, entry);
+	if (value && asprintf(&entry, "%.*s%s = %s%.*s\n", indent, at, key, value,
+			      (int)strcspn(old.tail, "\n"), old.tail) < 0)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	ini_line_parse(&new, entry ?: "");
+	if (value && (new.error || strcmp(new.value, value))) {
+		free(entry);
+		if (asprintf(&entry, "%s " INI_LITERAL " = %s\n", key, value) < 0)
+			exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	}
+	text_splice(text, at, next, entry ?: "");
+	free(entry);
 }
 
-static bool line_is_for_disk(const char *line, const char *wwid)
+void edit_set_key(char **text, const char *section, const char *key, const char *value)
 {
-	const char *value = line + strlen("disk");
+	const char *end, *at = section_find_or_add(text, section, &end);
+	struct ini_line line;
 
-	if (strncmp(line, "disk", strlen("disk")) || !*value || !strchr(" \t=:", *value))
-		return false;
-	value += strspn(value, " \t=:");
-	return !strncmp(value, wwid, strlen(wwid)) && strchr("@ \t\r\n", value[strlen(wwid)]);
+	while (at < end && !line_has_name(&line, at, INI_LINE_SETTING, key))
+		at = next_line(at);
+	setting_replace(text, at, end, key, value);
+}
+
+static bool line_is_for_disk(const char *text, const char *wwid)
+{
+	struct ini_line line;
+
+	return line_has_name(&line, text, INI_LINE_SETTING, "disk") &&
+	       strcspn(line.value, "@") == strlen(wwid) && !strncmp(line.value, wwid, strlen(wwid));
 }
 
 void edit_set_disk(char **text, const char *wwid, const char *suffix)
 {
-	const char *end, *line = section_find_or_add(text, "cluster", &end);
-	char entry[256] = "";
+	const char *end, *at = section_find_or_add(text, "cluster", &end);
+	char value[256];
 
-	if (suffix)
-		snprintf(entry, sizeof(entry), "disk = %s%s\n", wwid, suffix);
-	while (line < end && !line_is_for_disk(line, wwid))
-		line = next_line(line);
-	text_splice(text, line, line < end ? next_line(line) : end, entry);
+	snprintf(value, sizeof(value), "%s%s", wwid, suffix ?: "");
+	while (at < end && !line_is_for_disk(at, wwid))
+		at = next_line(at);
+	setting_replace(text, at, end, "disk", suffix ? value : NULL);
 }
 
 /* Returns the name of a node's section in fence.conf: "node N" or "node CLUSTER/N". */
@@ -292,8 +331,10 @@ static int fence_conf_set_io_error(const struct conf *conf, char *error)
 /* Returns true if inserting the untrusted @body cannot add or damage a section header. */
 static bool section_body_is_safe_to_insert(const char *body)
 {
-	return body && *body != '[' && !strstr(body, "\n[") &&
-	       (!*body || strchr(body, '\0')[-1] == '\n');
+	for (const char *line = body; *line; line = next_line(line))
+		if (line_type(line) == INI_LINE_SECTION)
+			return false;
+	return !*body || strchr(body, '\0')[-1] == '\n';
 }
 
 static bool is_shared_fence_section(const char *section)

@@ -11,8 +11,8 @@
 #include "conf.h"
 
 /*
- * Read a regular file and NUL-terminate it. Returns NULL and sets errno on failure. @len may be
- * NULL.
+ * Read a regular file and NUL-terminate it. Returns NULL and sets errno on failure. If @len is
+ * NULL, the file must be text, and is decoded with text_decode().
  */
 char *read_regular_file(const char *path, size_t *len);
 

@@ -16,9 +16,11 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "../../../include/vcs_join_rules.h"
 #include "lib/file.h"
 #include "lib/record_dirs.h"
 #include "vcsctl/vcsctl.h"
+#include "address.h"
 #include "conf.h"
 
 /* Maximum number of addresses or nodes listed in an error message. */
@@ -248,16 +250,6 @@ int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self)
 	return VCSCTL_OK;
 }
 
-/* Store the canonical form of @text in @host. Returns false if @text is not an address. */
-static bool host_set_address(struct host *host, const char *text)
-{
-	int family = strchr(text, ':') ? AF_INET6 : AF_INET;
-	struct in6_addr addr;
-
-	return inet_pton(family, text, &addr) == 1 &&
-	       inet_ntop(family, &addr, host->address, sizeof(host->address));
-}
-
 static bool address_is_routable(const struct sockaddr *sa)
 {
 	const struct in6_addr *in6 = &((const struct sockaddr_in6 *)sa)->sin6_addr;
@@ -291,40 +283,44 @@ static int host_resolve(struct host *host)
 			   host->name, host->name);
 }
 
+static int host_parse_address(struct link_addr *addr, const char *text)
+{
+	const char *cause = node_address_parse(addr, text);
+
+	return cause ? vcsctl_fail(VCSCTL_USAGE, "\"%s\" %s", text, cause) : VCSCTL_OK;
+}
+
+/* Names appear in the commands that vcsctl suggests, so they must mean nothing to a shell. */
 static int host_parse_link0(const char *text, struct host *host)
 {
-	const char *equals = strchr(text, '=');
-	size_t len = equals ? (size_t)(equals - text) : strlen(text);
+	size_t len = strspn(text, VCS_NAME_CHARS);
 
-	if (!len || len >= sizeof(host->name) || strpbrk(text, " \t\n[];#,"))
+	if (!strchr(text, '=') && (strpbrk(text, ":/") || !text[strspn(text, "0123456789.")]))
+		return host_parse_address(&host->links[0], text);
+	if (!len || len >= sizeof(host->name) || *text == '-' || (text[len] && text[len] != '='))
 		return vcsctl_fail(VCSCTL_USAGE,
-				   "invalid node \"%s\"; expected HOST, ADDRESS or HOST=ADDRESS",
+				   "invalid node \"%s\"; expected HOST, ADDRESS or HOST=ADDRESS, where HOST has only letters, digits, dots, hyphens and underscores",
 				   text);
-	if (host_set_address(host, text))
-		return VCSCTL_OK;
-	snprintf(host->name, sizeof(host->name), "%.*s", (int)len, text);
-	if (!equals)
-		return host_resolve(host);
-	if (host_set_address(host, equals + 1))
-		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is not a valid IP address", text,
-			   equals + 1);
+	memcpy(host->name, text, len);
+	if (text[len])
+		return host_parse_address(&host->links[0], text + len + 1);
+	return host_resolve(host) ?: host_parse_address(&host->links[0], host->address);
 }
 
 int host_parse(const char *text, struct host *host)
 {
 	char *rest = strdupa(text);
-	unsigned int link;
 	int ret;
 
 	memset(host, 0, sizeof(*host));
 	ret = host_parse_link0(strsep(&rest, ","), host);
-	link_addr_parse(&host->links[0], host->address);
-	for (link = 1; rest && !ret; link++)
-		if (link == VCS_LINKS_MAX ||
-		    !link_addr_parse(&host->links[link], strsep(&rest, ",")))
-			ret = vcsctl_fail(VCSCTL_USAGE,
-					  "invalid node \"%s\"; expected at most %d additional link addresses, separated by commas",
-					  text, VCS_LINKS_MAX - 1);
+	link_addr_text(&host->links[0], host->address);
+	for (unsigned int link = 1; rest && !ret; link++) {
+		if (link == VCS_LINKS_MAX)
+			return vcsctl_fail(VCSCTL_USAGE,
+					   "invalid node \"%s\"; expected at most %d additional link addresses, separated by commas",
+					   text, VCS_LINKS_MAX - 1);
+		ret = host_parse_address(&host->links[link], strsep(&rest, ","));
+	}
 	return ret;
 }

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "../../../include/vcs_join_rules.h"
 #include "../../../include/vcs_version.h"
 #include "lib/fence_conf.h"
 #include "status.h"
@@ -131,9 +132,9 @@ static void print_label(FILE *out, const char *key, const json_t *value)
 	if (json_is_integer(value))
 		fprintf(out, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
 	for (c = json_string_value(value); c && *c; c++) {
-		if (*c == '"' || *c == '\\')
+		if (strchr("\"\\\n", *c))
 			fputc('\\', out);
-		fputc(*c, out);
+		fputc(*c == '\n' ? 'n' : *c, out);
 	}
 	fputc('"', out);
 }
@@ -152,7 +153,7 @@ static void print_sample(FILE *out, const struct metric *metric,
 		fputc(',', out);
 		print_label(out, *label, json_object_get(object, *label));
 	}
-	fprintf(out, "} %g\n", value);
+	fprintf(out, "} %.15g\n", value);
 }
 
 static void print_metric_header(FILE *out, const char *name, const char *help)
@@ -203,19 +204,17 @@ static void print_metric(FILE *out, struct vcsctl *ctl,
 /* Include configured clusters that are not joined, so that they report vcs_member 0. */
 static void add_configured_clusters(json_t *clusters)
 {
-	char name[VCS_NAME_MAX + 1];
-	const char *base;
 	glob_t files;
-	size_t i;
+	char *name;
 
 	if (glob(CONF_DIR "/*.conf", 0, NULL, &files))
 		return;
-	for (i = 0; i < files.gl_pathc; i++) {
-		base = strrchr(files.gl_pathv[i], '/') + 1;
-		snprintf(name, sizeof(name), "%.*s", (int)strlen(base) - 5, base);
-		if (strcmp(name, "fence") && !clusters_contain(clusters, name))
-			json_array_append_new(clusters, json_pack("{s:s}", "cluster",
-								  name));
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		name = basename(files.gl_pathv[i]);
+		*strrchr(name, '.') = '\0';
+		if (vcs_cluster_name_is_valid(name) && !conf_name_is_reserved(name) &&
+		    !clusters_contain(clusters, name))
+			json_array_append_new(clusters, json_pack("{s:s}", "cluster", name));
 	}
 	globfree(&files);
 }
