@@ -2,21 +2,24 @@
 # shellcheck shell=bash
 #
 # bash completion for vcsctl. Commands, options and the kinds of arguments are
-# parsed from "vcsctl help".
+# parsed from "vcsctl help". Names are never expanded, and are offered only if they mean
+# nothing to the shell.
 
 # Print the top-level commands, or the subcommands of $1 (such as "fence").
 _vcsctl_commands()
 {
+	[[ $1 = *[!a-z]* ]] && return
 	vcsctl help | sed -n "s/^  ${1:+$1 }\([a-z][a-z]*\) .*/\1/p" | sort -u
 }
 
 # Print the configured clusters, and the clusters that this node has joined.
 _vcsctl_clusters()
 {
-	local path
+	local path name
 
 	for path in /etc/vcs/*.conf /sys/cluster/*; do
-		[ -e "$path" ] && basename "$path" .conf
+		name=${path##*/}
+		[[ -e $path && $name != *$'\n'* ]] && printf '%s\n' "${name%.conf}"
 	done | grep -vxE 'fence|providers' | sort -u
 }
 
@@ -28,7 +31,9 @@ _vcsctl_nodes()
 	for word in "${COMP_WORDS[@]:2}"; do
 		[ "$word" != fence ] && [ -f "/etc/vcs/$word.conf" ] && files=("/etc/vcs/$word.conf")
 	done
-	sed -n 's/^[[:blank:]]*name *= *\([[:alnum:]._-]*\).*/\1/p' "${files[@]}"
+	# Without its NUL bytes, ASCII text in UTF-16 is ASCII.
+	sed 's/\x00//g' "${files[@]}" |
+		sed -nE 's/^\s*name\s*[=:]\s*([[:alnum:]._-]+)(\s.*)?$/\1/Ip'
 }
 
 _vcsctl_guests()
@@ -83,7 +88,14 @@ _vcsctl_words()
 
 _vcsctl()
 {
-	mapfile -t COMPREPLY < <(compgen -W "$(_vcsctl_words "$2" "$3" 2>/dev/null)" -- "$2")
+	local word
+
+	COMPREPLY=()
+	while IFS= read -r word; do
+		if [[ $word = "$2"* && $word =~ ^[[:alnum:]._+-]+$ ]]; then
+			COMPREPLY+=("$word")
+		fi
+	done < <(_vcsctl_words "$2" "$3" 2>/dev/null)
 }
 
 complete -o default -F _vcsctl vcsctl

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # zsh completion for vcsctl. Commands, options and the kinds of arguments are
-# parsed from "vcsctl help".
+# parsed from "vcsctl help". Names are offered only if they mean nothing to the shell.
 
 local -a before command found files
 local previous=$words[CURRENT-1] overview="$(vcsctl help)" help usage word
@@ -41,8 +41,9 @@ if { [[ $previous == -* ]] && grep -qE -- "^ .* $previous(, --[a-z]+)? NODE " <<
 	for word in ${before:#fence}; do
 		[[ -f /etc/vcs/$word.conf ]] && files=(/etc/vcs/$word.conf)
 	done
-	found=(${(f)"$(sed -n 's/^[[:blank:]]*name *= *\([[:alnum:]._-]*\).*/\1/p' \
-		$files /dev/null 2>/dev/null)"})
+	# Without its NUL bytes, ASCII text in UTF-16 is ASCII.
+	found=(${(f)"$(sed 's/\x00//g' $files /dev/null 2>/dev/null |
+		sed -nE 's/^\s*name\s*[=:]\s*([[:alnum:]._-]+)(\s.*)?$/\1/Ip')"})
 elif [[ $usage == *GUEST* && "$command" != 'guest add' ]]; then
 	found=(${(f)"$(vcsctl guest list -j 2>/dev/null |
 		sed -n 's/^ *"guest": "\([[:alnum:]._+-]*\)".*/\1/p')"})
@@ -52,4 +53,5 @@ if [[ $usage == *CLUSTER* && $previous == $command[-1] ]]; then
 	files=(/etc/vcs/*.conf(N:t:r) /sys/cluster/*(N:t))
 	found+=(${(u)files:#(fence|providers)})
 fi
+found=(${found:#*[^[:alnum:]._+-]*})
 _describe argument found || _files

@@ -28,7 +28,26 @@ printf '      "guest": "%s",\\n' web mail
 '''
 
 
-@pytest.mark.parametrize('name', DRIVERS)
+@pytest.fixture(params=DRIVERS)
+def complete(request, shell, write, tools, tmp_path):
+    """Return a function that gives the sorted completions of a command line."""
+    name = request.param
+    for directory in 'etc', 'sys/alpha', 'sys/joined', 'sys/providers':
+        (tmp_path / directory).mkdir(parents=True)
+    write('etc/alpha.conf', '[node 1]\nname = one\n[node 2]\nname=two\n')
+    write('etc/beta.conf', '').write_bytes('[Node 1]\r\n  Name: three # x\r\n'.encode('utf-16'))
+    write('etc/fence.conf', '[default]\n')
+    write('vcsctl', VCSCTL_WITH_GUESTS.format(tools=tools))
+    script = (support.TOP / f'packaging/completion/vcsctl.{name}').read_text()
+    write('completion', script.replace('/etc/vcs', 'etc').replace('/sys/cluster', 'sys'))
+    write('driver', DRIVERS[name])
+
+    def completions(line):
+        words = ' '.join(f"'{word}'" for word in ['vcsctl', *line.split(' ')])
+        return sorted(shell(f'{name} driver {words}').split())
+    return completions
+
+
 @pytest.mark.parametrize('line, completions', [
     ('st', 'status'),
     ('c', 'check cluster'),
@@ -49,15 +68,12 @@ printf '      "guest": "%s",\\n' web mail
     ('guest set web --prefer t', 'three two'),
     ('guest add ', ''),
 ])
-def test_completion_offers_expected_words(shell, write, tools, tmp_path, name, line, completions):
-    for directory in 'etc', 'sys/alpha', 'sys/joined', 'sys/providers':
-        (tmp_path / directory).mkdir(parents=True)
-    write('etc/alpha.conf', '[node 1]\nname = one\n[node 2]\nname=two\n')
-    write('etc/beta.conf', '[node 1]\nname = three\n')
-    write('etc/fence.conf', '[default]\n')
-    write('vcsctl', VCSCTL_WITH_GUESTS.format(tools=tools))
-    script = (support.TOP / f'packaging/completion/vcsctl.{name}').read_text()
-    write('completion', script.replace('/etc/vcs', 'etc').replace('/sys/cluster', 'sys'))
-    write('driver', DRIVERS[name])
-    words = ' '.join(f"'{word}'" for word in ['vcsctl', *line.split(' ')])
-    assert sorted(shell(f'{name} driver {words}').split()) == completions.split()
+def test_completion_offers_expected_words(complete, line, completions):
+    assert complete(line) == completions.split()
+
+
+def test_odd_names_are_neither_executed_nor_offered(complete, write, tmp_path):
+    for name in '$(touch ran)', '`touch ran`', 'a;b', 'my cluster', 'c\nd', '*':
+        write(f'etc/{name}.conf', '[node 1]\nname = x$(>ran)\n')
+    assert complete('fence node ') == 'alpha beta joined one three two'.split()
+    assert not (tmp_path / 'ran').exists()
