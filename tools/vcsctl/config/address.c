@@ -29,7 +29,8 @@ static const char *find_cause(const char *text)
 		return INVALID "expected an IPv6 address such as 2001:db8::1";
 	if (!text[strspn(text, "0123456789.")])
 		return INVALID "expected four numbers from 0 to 255, without leading zeros";
-	return INVALID "host names are not accepted, so look up the address with \"getent hosts NAME\"";
+	return INVALID
+	       "host names are not accepted, so look up the address with \"getent hosts NAME\"";
 }
 
 const char *node_address_parse(struct link_addr *addr, const char *text)

@@ -316,7 +316,7 @@ static int keep_provider_options_as_written(struct ini_file *file, struct conf *
 		file->line = o->line;
 		if (o->is_ambiguous)
 			return ini_file_fail(file,
-					     "the value has quotes or a # comment; remove them, or write \"%s " INI_LITERAL " = VALUE\" if they are part of the value",
+					     "the value has quotes or a # comment; remove them, or write \"%s (literal) = VALUE\" if they are part of the value",
 					     o->written_key);
 		memcpy(o->text, o->written_key, strlen(o->written_key));
 	}

@@ -36,7 +36,7 @@ struct conf_node {
 struct conf_option {
 	int line;
 	char text[256];		/* key=value */
-	/* What a separately installed provider needs to know about the line; see struct ini_line. */
+	/* For a separately installed provider; see struct ini_line. */
 	char written_key[INI_LINE_MAX + 1];
 	bool is_ambiguous;
 };

@@ -195,8 +195,8 @@ static int create_main(struct vcsctl *ctl, int argc, char **argv)
 	/* A leading hyphen would look like an option, and a leading dot would hide the files. */
 	if (!vcs_cluster_name_is_valid(conf.cluster) || strchr("-.", *conf.cluster))
 		return vcsctl_fail(VCSCTL_USAGE,
-				   "invalid name \"%s\": " CONF_NAME_RULE "; it must not start with a dot or a hyphen",
-				   conf.cluster);
+				   "invalid name \"%s\": %s; it must not start with a dot or a hyphen",
+				   conf.cluster, CONF_NAME_RULE);
 	hosts = calloc(nr + 1, sizeof(*hosts));
 	if (!hosts)
 		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
