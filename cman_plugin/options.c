@@ -10,6 +10,7 @@
 #include <linux/slab.h>
 #include <linux/sort.h>
 #include <linux/string.h>
+#include <vcs_join_rules.h>
 #include <vcs_private.h>
 
 #include "addr.h"
@@ -57,25 +58,19 @@ static const match_table_t cman_tokens = {
 	{ OPT_UNKNOWN, NULL },
 };
 
-static const struct {
-	size_t offset;
-	u32 min;
-	u32 max;
-} cman_numeric_opts[NR_NUMERIC_OPTS] = {
-#define NUMBER(member, min, max) { offsetof(struct cman_join_opts, member), min, max }
-	[OPT_NODEID]		= NUMBER(nodeid, 1, U32_MAX),
-	[OPT_PORT]		= NUMBER(port, 1, U16_MAX),
-	[OPT_HEARTBEAT]		= NUMBER(heartbeat_ms, 10, 10000),
-	[OPT_DEAD_THRESHOLD]	= NUMBER(dead_threshold, 3, 100),
-	[OPT_FENCE_DELAY]	= NUMBER(fence_delay_ms, 0, CMAN_DELAY_MAX_MS),
-	[OPT_STALL_TIMEOUT]	= NUMBER(stall_ms, 1000, 600000),
-	[OPT_JOIN_WAIT]		= NUMBER(join_wait, 0, 3600),
-	[OPT_TWO_NODE]		= NUMBER(two_node, 0, 1),
-	[OPT_TIE_BREAKER]	= NUMBER(tie_breaker, 0, 1),
-	[OPT_WAIT_FOR_ALL]	= NUMBER(wait_for_all, 0, 1),
-	[OPT_REBOOT_FENCES]	= NUMBER(reboot_fences, 0, 1),
-	[OPT_WITNESS]		= NUMBER(witness, 0, 1),
-#undef NUMBER
+static const size_t cman_number_offsets[NR_NUMERIC_OPTS] = {
+	[OPT_NODEID]		= offsetof(struct cman_join_opts, nodeid),
+	[OPT_PORT]		= offsetof(struct cman_join_opts, port),
+	[OPT_HEARTBEAT]		= offsetof(struct cman_join_opts, heartbeat_ms),
+	[OPT_DEAD_THRESHOLD]	= offsetof(struct cman_join_opts, dead_threshold),
+	[OPT_FENCE_DELAY]	= offsetof(struct cman_join_opts, fence_delay_ms),
+	[OPT_STALL_TIMEOUT]	= offsetof(struct cman_join_opts, stall_ms),
+	[OPT_JOIN_WAIT]		= offsetof(struct cman_join_opts, join_wait),
+	[OPT_TWO_NODE]		= offsetof(struct cman_join_opts, two_node),
+	[OPT_TIE_BREAKER]	= offsetof(struct cman_join_opts, tie_breaker),
+	[OPT_WAIT_FOR_ALL]	= offsetof(struct cman_join_opts, wait_for_all),
+	[OPT_REBOOT_FENCES]	= offsetof(struct cman_join_opts, reboot_fences),
+	[OPT_WITNESS]		= offsetof(struct cman_join_opts, witness),
 };
 
 struct cman_parser {
@@ -96,16 +91,15 @@ static int set_parse_error(struct cman_parser *p, const char *fmt, ...)
 	return -EINVAL;
 }
 
-static int parse_number(struct cman_parser *p, enum cman_opt opt,
-			const char *text, const char *value)
+static int parse_number(struct cman_parser *p, enum cman_opt opt, const char *text)
 {
-	u32 min = cman_numeric_opts[opt].min, max = cman_numeric_opts[opt].max;
+	const struct vcs_option_rule *rule = vcs_option_rule(VCS_OWNER_CMAN, text);
 	u32 number;
 
-	if (kstrtou32(value, 10, &number) || number < min || number > max)
+	if (!vcs_option_parse(rule, text, &number))
 		return set_parse_error(p, "\"%s\": must be a number from %u to %u",
-				       text, min, max);
-	*(u32 *)((u8 *)p->opts + cman_numeric_opts[opt].offset) = number;
+				       text, rule->min, rule->max);
+	*(u32 *)((u8 *)p->opts + cman_number_offsets[opt]) = number;
 	return 0;
 }
 
@@ -172,6 +166,9 @@ static int parse_peer(struct cman_parser *p, const char *text)
 	peer->votes = 1;
 	if (parse_u32_until_delim(&rest, "@", 1, U32_MAX, &peer->nodeid) || *rest != '@')
 		goto bad;
+	if (peer->nodeid > VCS_NODEID_MAX)
+		return set_parse_error(p, "peer \"%s\": the node ID must be at most %u", text,
+				       VCS_NODEID_MAX);
 	do {
 		rest++;
 		if (link == VCS_LINKS_MAX || parse_address(&rest, &peer->addr[link++]))
@@ -313,7 +310,7 @@ static int parse_option(struct cman_parser *p, char *text)
 	/* The value extends to the end of @text, so it is NUL-terminated. */
 	value = args[0].from;
 	if (opt < NR_NUMERIC_OPTS)
-		return parse_number(p, opt, text, value);
+		return parse_number(p, opt, text);
 	return parse_string_option(p, opt, text, value);
 }
 

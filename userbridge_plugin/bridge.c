@@ -13,11 +13,11 @@
 #include <linux/mm.h>
 #include <linux/slab.h>
 #include <net/sock.h>
+#include <vcs_join_rules.h>
 
 #include "bridge.h"
 
 #define DEFAULT_GRACE_S	10
-#define GRACE_MAX_S	3600
 #define LEAVE_TIMEOUT_MS 1800
 #define RESEND_MS	20
 
@@ -334,13 +334,14 @@ static int bridge_parse_options(struct ub_bridge *bridge, const char *options,
 	rest = copy;
 	while (!err && (opt = strsep(&rest, ","))) {
 		if (!strncmp(opt, "grace=", 6))
-			err = kstrtou32(opt + 6, 10, &seconds);
+			err = !vcs_option_parse(vcs_option_rule(VCS_OWNER_USERBRIDGE, opt), opt,
+						&seconds);
 		else
 			end += sprintf(end, "%s%s",
 				       end == bridge->options ? "" : ",", opt);
 	}
 	kfree(copy);
-	if (err || !seconds || seconds > GRACE_MAX_S)
+	if (err)
 		return -EINVAL;
 	*grace_ms = seconds * 1000;
 	return 0;

@@ -25,7 +25,7 @@ struct vcs_nodelist_ops;
  * @addr: the node's address on each link: AF_INET, AF_INET6, or AF_UNSPEC for an unused link.
  *        Link 0 is always present. All links have the same port, which is 0 if none was given. A
  *        provider that supports only one link should reject a nodelist with more links.
- * @nodeid: node ID; nonzero
+ * @nodeid: node ID; 1 to 2147483647
  * @votes: quorum votes
  * @state: private to vcs_cman. In a join request, all nodes are treated as active.
  * @has_stored: private to vcs_cman

@@ -329,6 +329,18 @@ static void repeated_generation_is_stale_test(struct kunit *test)
 							     &reason));
 }
 
+static void large_nodeid_fails_only_the_first_view_test(struct kunit *test)
+{
+	const char *reason;
+	struct draft draft;
+
+	init_valid_view_draft(&draft);
+	draft.members[2].nodeid = 1U << 31;
+	KUNIT_EXPECT_EQ(test, 0, vcs_view_check_update(old, &draft.update, LOCAL, &reason));
+	KUNIT_ASSERT_EQ(test, -EINVAL, vcs_view_check_update(NULL, &draft.update, LOCAL, &reason));
+	KUNIT_EXPECT_STREQ(test, reason, "a node ID is above 2147483647");
+}
+
 /* The node IDs have gaps before, between and after the members. */
 static void member_lookup_handles_sparse_nodeids_test(struct kunit *test)
 {
@@ -356,6 +368,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(member_lookup_handles_sparse_nodeids_test),
 	KUNIT_CASE(valid_view_is_accepted_test),
 	KUNIT_CASE(first_view_is_validated_on_its_own_test),
+	KUNIT_CASE(large_nodeid_fails_only_the_first_view_test),
 	KUNIT_CASE(invalid_views_are_rejected_test),
 	KUNIT_CASE(repeated_generation_is_stale_test),
 	{}

@@ -12,11 +12,11 @@ pytestmark = pytest.mark.quick
 # Each entry has a glob of source files, a regular expression that extracts option names from them,
 # and the section of reference/options.rst and the manual page that must document these options.
 OPTIONS = [
-    ('vcs/core/options.c', r'\{ "(\w+)=",', 'Core', 'vcs-cluster.conf.5'),
+    ('vcs/core/options.c', r'\(opt, "(\w+)="', 'Core', 'vcs-cluster.conf.5'),
     ('cman_plugin/options.c', r'"(\w+)=%s" \}', 'The cman provider', 'vcs-cluster.conf.5'),
     ('userbridge_plugin/*.c', r'strncmp\(opt, "(\w+)="', 'The userbridge provider',
      'vcs-corosyncd.8'),
-    ('tools/vcs-corosyncd/*.c', r'_option\(opt, len, "(\w+)="', 'The userbridge provider',
+    ('tools/vcs-corosyncd/*.c', r'_option\(opt, "(\w+)="', 'The userbridge provider',
      'vcs-corosyncd.8'),
     # Skip the keys "peers" and "disks": the parser matches them only to reject them.
     ('tools/vcsctl/config/conf.c', r'strcmp\(key, "(?!peers"|disks")(\w+)"',

@@ -3,14 +3,13 @@
 #include <stdlib.h>
 #include "../../cman_plugin/proto/sm.h"
 #include "../../include/vcs_fnv.h"
+#include "../../include/vcs_join_rules.h"
 #include "config.h"
 
 #define FILE_MAGIC	0x31747376U	/* ASCII "vst1" in little-endian order */
 
 #define FENCE_DELAY_MS	8000
-#define FENCE_DELAY_MAX	60000
 #define JOIN_WAIT_S	60
-#define JOIN_WAIT_MAX_S 3600
 
 void conf_add_node(struct corosync_conf *conf, u32 nodeid, u32 votes)
 {
@@ -36,6 +35,15 @@ void config_set_protocol_params(struct cman_config *config, u32 grace_ms)
 	config->nodelist_digest = cman_nodelist_digest(&config->nodes, grace_ms);
 }
 
+static u32 highest_nodeid(const struct corosync_conf *conf)
+{
+	u32 highest = 0;
+
+	for (u32 i = 0; i < conf->nodes.nr; i++)
+		highest = max_t(u32, highest, conf->nodes.node[i].nodeid);
+	return highest;
+}
+
 bool conf_check(const struct corosync_conf *conf, char *error)
 {
 	u32 votes = cman_sum_votes(&conf->nodes, cman_configured_nodes(&conf->nodes));
@@ -56,6 +64,10 @@ bool conf_check(const struct corosync_conf *conf, char *error)
 	else if (!conf->nodes.nr)
 		scnprintf(error, CONFIG_ERROR_MAX,
 			  "corosync has no nodelist: list all nodes in corosync.conf");
+	else if (highest_nodeid(conf) > VCS_NODEID_MAX)
+		scnprintf(error, CONFIG_ERROR_MAX,
+			  "corosync's nodeid %u is above %u: assign a lower one",
+			  highest_nodeid(conf), VCS_NODEID_MAX);
 	else if (conf->expected_votes && conf->expected_votes != votes)
 		scnprintf(error, CONFIG_ERROR_MAX,
 			  "corosync's quorum.expected_votes is %u, but the nodelist has %u votes: remove the option",
@@ -65,23 +77,11 @@ bool conf_check(const struct corosync_conf *conf, char *error)
 	return false;
 }
 
-/* If @opt is @name followed by a decimal number, store the number in @value and return true. */
-static bool parse_numeric_option(const char *opt, size_t len, const char *name, u32 *value)
+/* If @opt is @name followed by a valid number, store the number in @value and return true. */
+static bool parse_numeric_option(const char *opt, const char *name, u32 *value)
 {
-	size_t skip = strlen(name);
-	char digits[12] = "", *end;
-	unsigned long v;
-
-	if (len <= skip || strncmp(opt, name, skip) || len - skip >= sizeof(digits))
-		return false;
-	memcpy(digits, opt + skip, len - skip);
-	if (digits[0] < '0' || digits[0] > '9')
-		return false;
-	v = strtoul(digits, &end, 10);
-	if (*end || v > ~0U)
-		return false;
-	*value = (u32)v;
-	return true;
+	return !strncmp(opt, name, strlen(name)) &&
+	       vcs_option_parse(vcs_option_rule(VCS_OWNER_USERBRIDGE, opt), opt, value);
 }
 
 static bool parse_option(struct cman_config *config, const char *opt, size_t len, char *error)
@@ -90,7 +90,7 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 
 	if (!len)
 		return true;
-	if (parse_numeric_option(opt, len, "nodeid=", &value)) {
+	if (parse_numeric_option(opt, "nodeid=", &value)) {
 		if (value == config->nodeid)
 			return true;
 		scnprintf(error, CONFIG_ERROR_MAX,
@@ -98,15 +98,15 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 			  value, config->nodeid);
 		return false;
 	}
-	if (parse_numeric_option(opt, len, "fence_delay=", &value) && value <= FENCE_DELAY_MAX) {
+	if (parse_numeric_option(opt, "fence_delay=", &value)) {
 		config->fence_delay_ms = value;
 		return true;
 	}
-	if (parse_numeric_option(opt, len, "join_wait=", &value) && value <= JOIN_WAIT_MAX_S) {
+	if (parse_numeric_option(opt, "join_wait=", &value)) {
 		config->join_wait_ms = value * 1000;
 		return true;
 	}
-	if (parse_numeric_option(opt, len, "reboot_fences=", &value) && value <= 1) {
+	if (parse_numeric_option(opt, "reboot_fences=", &value)) {
 		config->reboot_fences = value;
 		return true;
 	}

@@ -115,6 +115,9 @@ static void invalid_configuration_is_refused(void **state)
 	conf_add_node(&conf, 0, 1);
 	assert_config_is_refused(&conf, "", "has no nodeid");
 	conf = make_three_node_conf();
+	conf_add_node(&conf, 0x80000000, 1);
+	assert_config_is_refused(&conf, "", "nodeid 2147483648 is above 2147483647");
+	conf = make_three_node_conf();
 	for (i = 0; i < CMAN_NODES_MAX; i++)
 		conf_add_node(&conf, 100 + i, 1);
 	assert_config_is_refused(&conf, "", "more than 64 nodes");

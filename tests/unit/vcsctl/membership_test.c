@@ -135,7 +135,7 @@ static void cluster_up_has_distinct_exit_code_for_config_errors(void **state)
 	write_key();
 
 	world.join_err = -EINVAL;
-	world.err_text = "OPTIONS: \"profile=red\": no such profile";
+	world.err_text = "OPTIONS: \"profile=fast\": no such profile";
 	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_USAGE);
 	assert_output("alpha.conf:2: ");
 	world.err_text = "two options contradict each other";

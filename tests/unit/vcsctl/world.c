@@ -363,7 +363,7 @@ void write_conf(const char *others)
 	snprintf(conf_path, sizeof(conf_path), "%s/alpha.conf", conf_dir);
 	snprintf(key_path, sizeof(key_path), "%s/alpha.key", conf_dir);
 	file = fopen(conf_path, "w");
-	fprintf(file, "[cluster]\nprofile = red\n[node 1]\nname = %s\naddress = 192.0.2.1\n%s",
+	fprintf(file, "[cluster]\nprofile = fast\n[node 1]\nname = %s\naddress = 192.0.2.1\n%s",
 		name, others);
 	fclose(file);
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl check: output of the check results, and formatting of node names. */
 #include <stdarg.h>
+#include "../../../include/vcs_join_rules.h"
+#include "lib/text.h"
 #include "vcsctl/node_name.h"
 #include "check.h"
 
@@ -22,6 +24,7 @@ void check_report(struct check *check, enum check_status status, const char *sub
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
+	text_sanitize(text);
 	check->failed |= status == CHECK_FAIL;
 	if (!check->ctl->json) {
 		printf("%-4s  %-8s  %s\n", status_names[status].label, subject, text);
@@ -40,10 +43,11 @@ const char *node_label_for_report(struct check *check, uint32_t nodeid)
 
 const char *node_name_or_id(struct check *check, uint32_t nodeid)
 {
+	const char *name = node_name(check->ctl, check->conf->path, nodeid);
 	static char digits[16];
 
 	snprintf(digits, sizeof(digits), "%u", nodeid);
-	return node_name(check->ctl, check->conf->path, nodeid) ?: digits;
+	return name && !name[strspn(name, VCS_NAME_CHARS)] ? name : digits;
 }
 
 void append_node_label(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid)

@@ -11,7 +11,7 @@
 #include "lib/daemon.h"
 #include "lib/record_dirs.h"
 #include "vcsctl/check/exchange.h"
-#include "vcsctl/config/conf.h"
+#include "vcsctl/config/join_check.h"
 #include "vcsctl/nodelist/store.h"
 #include "vcsctl/probe.h"
 #include "join.h"
@@ -256,7 +256,7 @@ static int up_load_conf_and_join(struct vcsctl *ctl, struct join_request *join, 
 	int ret;
 
 	conf_locate(&conf, name);
-	ret = conf_load(&conf);
+	ret = conf_load(&conf) ?: conf_check_joinable(&conf);
 	if (!ret && conf.nr_nodes) {
 		self = conf_local_node(&conf);
 		ret = !self ? VCSCTL_ERROR :

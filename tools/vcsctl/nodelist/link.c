@@ -3,6 +3,7 @@
 #include <linux/vcs_reserve.h>
 #include <string.h>
 #include "vcsctl/check/exchange.h"
+#include "vcsctl/config/address.h"
 #include "vcsctl/probe.h"
 #include "nodelist.h"
 
@@ -94,7 +95,7 @@ static void parse_node_link_arg(struct change *change, struct link_add_args *arg
 	char *address = strchr(text, '=');
 	uint32_t nodeid;
 
-	if (!address || !link_addr_parse(&args->nodes[args->nr].addr, address + 1))
+	if (!address || node_address_parse(&args->nodes[args->nr].addr, address + 1))
 		vcsctl_usage(change->ctl, "invalid argument \"%s\"; expected NODE=ADDRESS", text);
 	*address = '\0';
 	nodeid = resolve_node_or_exit(change, text);

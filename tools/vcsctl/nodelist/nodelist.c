@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/text.h"
+#include "vcsctl/config/address.h"
 #include "vcsctl/config/edit.h"
 #include "vcsctl/membership/join.h"
 #include "vcsctl/node_name.h"
@@ -364,9 +365,10 @@ int set_node_address(struct change *change, struct nodelist *nodelist,
 		     struct nodelist_entry *node, const char *address)
 {
 	struct link_addr addr;
+	const char *cause = node_address_parse(&addr, address);
 
-	if (!link_addr_parse(&addr, address))
-		return vcsctl_fail(VCSCTL_USAGE, "\"%s\" is not a valid IP address", address);
+	if (cause)
+		return vcsctl_fail(VCSCTL_USAGE, "\"%s\" %s", address, cause);
 	node->family = addr.family;
 	node->addr = addr.addr;
 	return check_address_is_unique(change, nodelist, node, 0);

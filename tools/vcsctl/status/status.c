@@ -11,6 +11,7 @@
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "../../../include/vcs_join_rules.h"
 #include "lib/file.h"
 #include "lib/guestd_client.h"
 #include "lib/text.h"
@@ -103,7 +104,7 @@ static bool cluster_is_configured(const char *name)
 {
 	char path[sizeof(CONF_DIR) + VCS_NAME_MAX + 8];
 
-	if (conf_name_is_reserved(name) || strchr(name, '/') || strlen(name) > VCS_NAME_MAX)
+	if (conf_name_is_reserved(name) || !vcs_cluster_name_is_valid(name))
 		return false;
 	snprintf(path, sizeof(path), CONF_DIR "/%s.conf", name);
 	return !access(path, F_OK);
