@@ -44,6 +44,9 @@ $(out)/man/%: $(top)/Documentation/man/%.rst
 
 # No default fence.conf is installed: vcs-fenced must not start until fencing is configured.
 install: product $(addprefix $(out)/man/,$(pages))
+ifeq ($(DESTDIR),)
+	sh $(top)/debian/vcs-tools.preinst upgrade
+endif
 	install -d $(sbin) $(addprefix $(man)/man,3 5 8) $(doc) $(share) $(units) $(udev) \
 		$(lib)/pkgconfig $(include)/linux \
 		$(addprefix $(kernel_include)/,linux uapi/linux) \
@@ -86,14 +89,19 @@ ifneq ($(has_libvirt),)
 	install -d $(dir $(hook))
 	sed 's,@sbindir@,$(PREFIX)/sbin,g' $(top)/packaging/libvirt/vcs.in >$(hook)
 	chmod 755 $(hook)
+	install -m 644 $(top)/packaging/systemd/vcs-guestd-libvirt.target $(units)
+endif
+ifeq ($(DESTDIR),)
+	$(sbin)/vcs-upgrade
 endif
 	echo "install: programs are in $(sbin), libvcs in $(lib), systemd units in $(units), kernel headers and samples in $(src)"
 
 # The keys and configuration in /etc/vcs are preserved.
 uninstall:
-	rm -f $(addprefix $(sbin)/,vcsctl vcs-gfs2-guard $(all_daemons)) \
+	rm -f $(addprefix $(sbin)/,vcsctl vcs-gfs2-guard vcs-upgrade $(all_daemons)) \
 		$(patsubst %,$(units)/%.service,$(helper_units) vcs-dlmd@ vcs-guestd@ $(all_daemons)) \
 		$(units)/vcs-fence-test.timer $(units)/vcs-metrics.timer \
+		$(units)/vcs-guestd-libvirt.target \
 		$(foreach page,$(pages),$(man)/man$(subst .,,$(suffix $(page)))/$(page))
 	rm -f $(hook) $(udev)/60-vcs-dlmd.rules $(udev)/61-vcs-reserve.rules
 	rm -f $(sysctl)/60-vcs.conf

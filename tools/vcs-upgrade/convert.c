@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The differences between the files of 0.5.0 and today's. This file has its own reader for lines,
+ * because it must follow the syntax of 0.5.0 even if today's syntax changes.
+ */
+#include <endian.h>
+#include <err.h>
+#include <regex.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "lib/bootstrap_record.h"
+#include "lib/siphash.h"
+#include "convert.h"
+
+#define ASSIGN		"[ \t]*[=:][ \t]*"
+#define END_OF_VALUE	"([ \t\r]|$)"
+
+/* Replaces the second subexpression of @pattern, wherever that matches in a line. */
+struct rename {
+	const char *pattern, *replacement;
+};
+
+static const struct rename core_options[] = {
+	{ "^()(arm_agent)" ASSIGN, "unfence_agent" },
+	{ "^()(overdue)" ASSIGN, "callback_timeout" },
+	{ "^()(overdue_policy)" ASSIGN, "timeout_policy" },
+	{ "^(on_eviction" ASSIGN ")(freeze)" END_OF_VALUE, "stop" },
+	/* vcsctl would not recognize its old banner, and would add a second one. */
+	{ "^(# )(The nodes here follow the cluster: change them by vcsctl) add",
+	  "The node sections are managed by the cluster: use vcsctl node" },
+	{ 0 }
+};
+
+static const struct rename provider_options[] = {
+	{ "^()(dead)" ASSIGN, "dead_threshold" },
+	{ "^()(stall)" ASSIGN, "stall_timeout" },
+	{ "^()(wait_for_late)" ASSIGN, "join_wait" },
+	{ 0 }
+};
+
+/* Looks for @pattern in the lines of @text, and fills in the offsets of three subexpressions. */
+static bool find(const char *text, const char *pattern, regmatch_t match[3])
+{
+	regex_t regex;
+
+	if (regcomp(&regex, pattern, REG_EXTENDED | REG_NEWLINE))
+		errx(1, "out of memory");
+	bool found = !regexec(&regex, text, 3, match, 0);
+
+	regfree(&regex);
+	return found;
+}
+
+static char *copy_text(const char *text)
+{
+	char *copy = strdup(text);
+
+	if (!copy)
+		errx(1, "out of memory");
+	return copy;
+}
+
+static void apply_renames(char **text, const struct rename *renames)
+{
+	regmatch_t match[3];
+	char *edited;
+
+	for (; renames->pattern; renames++)
+		while (find(*text, renames->pattern, match)) {
+			if (asprintf(&edited, "%.*s%s%s", (int)match[2].rm_so, *text,
+				     renames->replacement, *text + match[2].rm_eo) < 0)
+				errx(1, "out of memory");
+			free(*text);
+			*text = edited;
+		}
+}
+
+char *convert_cluster_conf(const char *text)
+{
+	char *converted = copy_text(text);
+	regmatch_t match[3];
+
+	apply_renames(&converted, core_options);
+	/* A provider from outside this tree may have options with the same names. */
+	if (!find(text, "^provider" ASSIGN, match) ||
+	    find(text, "^provider" ASSIGN "(cman|userbridge)" END_OF_VALUE, match))
+		apply_renames(&converted, provider_options);
+	return converted;
+}
+
+/*
+ * Renames the keys "cuts" and "DEVICE.cuts" to "type", which has the same length. @line_start is a
+ * pattern for what precedes a key.
+ */
+static void rename_fence_type_key(char *text, const char *line_start)
+{
+	regmatch_t match[3];
+	char pattern[128];
+
+	snprintf(pattern, sizeof(pattern), "%s([[:alnum:]_-]+\\.)?cuts" ASSIGN, line_start);
+	for (; find(text, pattern, match); text += match[0].rm_eo) {
+		const char *device = match[2].rm_so < 0 ? "" : text + match[2].rm_so;
+		char *key = text + (*device ? match[2].rm_eo : match[1].rm_eo);
+
+		if (strncmp(device, "option.", 7) && strncmp(device, "secret.", 7))
+			memcpy(key, "type", 4);
+	}
+}
+
+char *convert_fence_conf(const char *text)
+{
+	char *converted = copy_text(text);
+
+	rename_fence_type_key(converted, "(\n)");
+	return converted;
+}
+
+/*
+ * The encoding has not changed. However, the user data may hold sections of fence.conf for a node
+ * that was down during the last change. That data is JSON, and only a checksum follows it. The
+ * result is the same on every node, so the nodes still agree on the nodelist.
+ */
+void convert_nodelist(char *blob, size_t len)
+{
+	static const unsigned char key[SIPHASH_KEY_LEN];
+	uint64_t checksum;
+
+	if (len < sizeof(checksum))
+		return;
+	len -= sizeof(checksum);
+	memcpy(&checksum, blob + len, sizeof(checksum));
+	/* Never give a damaged file a valid checksum. The join reports the damage. */
+	if (le64toh(checksum) != siphash(key, blob, len))
+		return;
+	char *sections = memmem(blob, len, "\"fence\":", 8);
+
+	if (!sections)
+		return;
+	blob[len] = '\0';
+	rename_fence_type_key(sections, "(: ?\"|\\\\n)");
+	checksum = htole64(siphash(key, blob, len));
+	memcpy(blob + len, &checksum, sizeof(checksum));
+}
+
+/*
+ * The format has not changed, but its meaning has. 0.5.0 ignored a record that was damaged or
+ * lacked a node, and kept the nodes that had been removed. Today, a damaged record or a removed
+ * node makes the join fail.
+ */
+char *convert_bootstrap_record(const char *text, const char *conf)
+{
+	struct bootstrap_nodes list = { 0 };
+	char address[INET6_ADDRSTRLEN], line[64], *record;
+	regmatch_t match[3];
+
+	while (find(conf, "^\\[node ([0-9]+)]", match)) {
+		uint32_t nodeid = strtoul(conf + match[1].rm_so, NULL, 10);
+
+		conf += match[0].rm_eo;
+		if (!find(conf, "^address" ASSIGN, match) ||
+		    sscanf(conf + match[0].rm_eo, "%45s", address) != 1)
+			return NULL;
+		bootstrap_nodes_add(&list, nodeid, address);
+	}
+	if (!list.nr)
+		return NULL;
+	record = malloc(strlen(text) + list.nr * sizeof(line));
+	if (!record)
+		errx(1, "out of memory");
+	char *end = mempcpy(record, text, strcspn(text, "\n"));
+
+	for (size_t i = 0; i < list.nr; i++) {
+		snprintf(line, sizeof(line), "\n%u %s\n", list.nodes[i].nodeid,
+			 list.nodes[i].address);
+		if (!strstr(text, line)) {
+			free(record);
+			return NULL;
+		}
+		end = stpcpy(end, line) - 1;
+	}
+	return record;
+}
