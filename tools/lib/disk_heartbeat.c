@@ -11,6 +11,21 @@ static bool heartbeat_slot_is_used(const struct heartbeat_slot *slot)
 	return be32toh(slot->magic) == HEARTBEAT_MAGIC;
 }
 
+static bool heartbeat_slot_is_newer(const struct heartbeat_slot *slot)
+{
+	uint32_t magic = be32toh(slot->magic);
+
+	return magic > HEARTBEAT_MAGIC && magic <= (HEARTBEAT_MAGIC | 0xff);
+}
+
+bool heartbeat_block_is_newer(const struct heartbeat_block *block)
+{
+	for (size_t i = 0; i < HEARTBEAT_SLOTS; i++)
+		if (heartbeat_slot_is_newer(&block->slots[i]))
+			return true;
+	return false;
+}
+
 bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint64_t random)
 {
 	struct heartbeat_slot *own = NULL, *unused = NULL, *slot;
@@ -36,7 +51,7 @@ uint32_t heartbeat_slot_changed_by(const struct heartbeat_block *before,
 {
 	const struct heartbeat_slot *slot = &after->slots[index];
 
-	if (!heartbeat_slot_is_used(slot) || !memcmp(slot, &before->slots[index], sizeof(*slot)))
+	if (!heartbeat_slot_is_used(slot) && !heartbeat_slot_is_newer(slot))
 		return 0;
-	return be32toh(slot->nodeid);
+	return memcmp(slot, &before->slots[index], sizeof(*slot)) ? be32toh(slot->nodeid) : 0;
 }

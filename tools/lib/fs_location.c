@@ -191,6 +191,16 @@ static const char *remember_location(const struct filesystem *fs)
 	return NULL;
 }
 
+/* A record of a later version must be neither ignored nor overwritten. */
+static const char *check_versions(const struct filesystem *fs)
+{
+	if (fs->recorded.state == RECORD_NEWER)
+		return "its location record is from a newer version of VCS";
+	if (fs->remembered.state == RECORD_NEWER)
+		return "its location record in " STATE_DIR " is from a newer version of VCS";
+	return NULL;
+}
+
 const char *fs_location_check(dev_t device)
 {
 	struct filesystem fs;
@@ -199,8 +209,8 @@ const char *fs_location_check(dev_t device)
 		return "its location record cannot be read";
 	if (fs.recorded.state == RECORD_DAMAGED)
 		return "its location record is damaged";
-	if (fs.recorded.state == RECORD_NEWER)
-		return "its location record is from a newer version of VCS";
+	if (check_versions(&fs))
+		return check_versions(&fs);
 	if (disk_identity_contradicts(&fs.actual, &fs.recorded.identity))
 		return "the filesystem was last mounted from another disk";
 	/* No move could be recorded on a disk with foreign data, so a refusal would be final. */
@@ -218,8 +228,8 @@ const char *fs_location_add(dev_t device)
 	for (int attempt = 0; attempt < ADD_ATTEMPTS && !error; attempt++) {
 		if (!filesystem_read(&fs, device))
 			return "cannot read the disk";
-		if (fs.recorded.state == RECORD_NEWER)
-			return "the record is from a newer version of VCS";
+		if (check_versions(&fs))
+			return check_versions(&fs);
 		if (!disk_identity_merge(&fs.recorded.identity, &fs.actual))
 			break;
 		if (fs.recorded.state != RECORD_VALID)
@@ -237,6 +247,8 @@ const char *fs_location_move(dev_t device)
 
 	if (!filesystem_read(&fs, device))
 		return "cannot read the disk";
+	if (check_versions(&fs))
+		return check_versions(&fs);
 	/* The clock outranks the generations of moves that only other nodes remember. */
 	fs.recorded.generation = MAX(MAX(fs.recorded.generation, fs.remembered.generation) + 1,
 				     (uint64_t)time(NULL));

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Reads and writes the marker in the unused space before the superblock of GFS2. */
+#include <endian.h>
+#include <errno.h>
 #include <linux/gfs2_ondisk.h>
 #include <string.h>
 #include <sys/random.h>
@@ -15,7 +17,17 @@ union marker_block {
 	uint8_t bytes[DISK_ALIGN];
 } __attribute__((aligned(DISK_ALIGN)));
 
-static const struct disk_marker template = { .magic = "vcs-dlmd marker" };
+#define MAGIC			"vcs-dlmd marker"
+
+static bool block_has_marker(const union marker_block *block)
+{
+	return !memcmp(block->marker.magic, MAGIC, sizeof(block->marker.magic));
+}
+
+static bool marker_is_newer(const union marker_block *block)
+{
+	return block_has_marker(block) && block->marker.revision;
+}
 
 bool disk_marker_read(dev_t device, struct disk_marker *marker)
 {
@@ -27,15 +39,22 @@ bool disk_marker_read(dev_t device, struct disk_marker *marker)
 		return false;
 	ok = disk.read(&disk, MARKER_OFFSET, &block, sizeof(block));
 	disk_close(&disk);
-	if (ok)
-		*marker = block.marker;
-	return ok;
+	if (!ok)
+		return false;
+	if (marker_is_newer(&block)) {
+		errno = EPROTONOSUPPORT;
+		return false;
+	}
+	*marker = block.marker;
+	marker->recovery_seq = le64toh(marker->recovery_seq);
+	marker->position = le32toh(marker->position);
+	return true;
 }
 
 /* Return true if @block holds nothing but zeros and possibly an earlier marker. */
 static bool block_is_unused(const union marker_block *block)
 {
-	bool has_marker = !memcmp(block->marker.magic, template.magic, sizeof(template.magic));
+	bool has_marker = block_has_marker(block);
 
 	for (size_t i = has_marker ? sizeof(block->marker) : 0; i < sizeof(block->bytes); i++)
 		if (block->bytes[i])
@@ -55,11 +74,13 @@ static const char *replace_marker(struct disk *disk, uint64_t recovery_seq, uint
 		return "the disk has no GFS2 superblock";
 	if (!disk->read(disk, MARKER_OFFSET, &block, sizeof(block)))
 		return "cannot read the disk";
+	if (marker_is_newer(&block))
+		return "the disk marker is from a newer version of VCS: upgrade this node";
 	if (!block_is_unused(&block))
 		return "the 4 KiB before the superblock contain other data";
-	block.marker = template;
-	block.marker.recovery_seq = recovery_seq;
-	block.marker.position = position;
+	memcpy(block.marker.magic, MAGIC, sizeof(block.marker.magic));
+	block.marker.recovery_seq = htole64(recovery_seq);
+	block.marker.position = htole32(position);
 	if (getrandom(&block.marker.random, sizeof(block.marker.random), 0) < 0)
 		return "no random numbers are available";
 	if (!disk->write(disk, &write, 1, sizeof(block)) || !disk->sync(disk))

@@ -12,8 +12,10 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+/* On the disk, the integers are little-endian. Every version begins with the first two fields. */
 struct disk_marker {
-	char magic[16];
+	char magic[15];
+	uint8_t revision;	/* the version of the format, minus 1 */
 	/* These two fields identify the request that this marker answers; see disk_check.c. */
 	uint64_t recovery_seq;
 	uint32_t position;
@@ -21,7 +23,10 @@ struct disk_marker {
 	uint32_t random;
 };
 
-/* Read the marker from the disk, bypassing the page cache. The contents are not validated. */
+/*
+ * Read the marker from the disk, bypassing the page cache. Sets errno on failure, to
+ * EPROTONOSUPPORT for a marker of a later version. Other contents are not validated.
+ */
 bool disk_marker_read(dev_t device, struct disk_marker *marker);
 /* Write a marker that differs from all earlier ones. Returns NULL or an error message. */
 const char *disk_marker_write(dev_t device, uint64_t recovery_seq, uint32_t position);

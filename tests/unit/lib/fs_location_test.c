@@ -202,7 +202,14 @@ static void test_later_format_is_refused_and_kept(void **state)
 	record->crc = htole32(record_crc(record));
 	assert_refused(0, ORIGINAL, "newer version");
 	assert_non_null(fs_location_add(ORIGINAL));
+	assert_non_null(fs_location_move(ORIGINAL));
 	assert_int_equal(nr_writes, 1);
+
+	memories[0] = *record;
+	assert_refused(0, COPY, "newer version");
+	assert_non_null(fs_location_add(COPY));
+	assert_non_null(fs_location_move(COPY));
+	assert_memory_equal(&memories[0], record, sizeof(*record));
 }
 
 static void test_foreign_data_is_never_overwritten(void **state)
