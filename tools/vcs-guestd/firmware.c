@@ -12,7 +12,6 @@
 #include "domain_xml.h"
 #include "virt.h"
 
-#define NVRAM_DIRECTORY	"/var/lib/libvirt/qemu/nvram"
 #define SWTPM_DIRECTORY	"/var/lib/libvirt/swtpm"
 
 static const char *const suffixes[FIRMWARE_KINDS] = {
@@ -25,7 +24,7 @@ static char *nvram_path(xmlDoc *doc)
 	return xml_query(doc, "/domain/os/nvram/source/@file") ?:
 	       xml_query(doc, "/domain/os/nvram[not(source)]") ?:
 	       xml_query(xml_find_node(doc, "/domain[os/@firmware = 'efi']", 0),
-			 "concat('" NVRAM_DIRECTORY "/', name, '_VARS.fd')");
+			 "concat('" VIRT_NVRAM_DIR "/', name, '_VARS.fd')");
 }
 
 static char *tpm_path(xmlDoc *doc)
@@ -106,6 +105,22 @@ bool firmware_save(const struct shared_mounts *shared, const char *directory,
 			return false;
 	}
 	return true;
+}
+
+bool firmware_import_nvram(const char *source, const char *directory, const struct guest *guest,
+			   char *error)
+{
+	char real[PATH_MAX], copy[PATH_MAX];
+	struct stat status;
+	char *data = realpath(source, real) ? store_read_file(real, &status) : NULL;
+
+	if (!data)
+		return errno == ENOENT || set_error(error, "cannot read %s: %m", source);
+	snprintf(copy, sizeof(copy), "%s/%s.%s", directory, guest->uuid, suffixes[FIRMWARE_NVRAM]);
+	bool done = !status.st_size || store_create_file(copy, data, status.st_size, guest, error);
+
+	free(data);
+	return done;
 }
 
 /* Creates the parent directories of @path with mode 0711, so that QEMU and swtpm can enter. */

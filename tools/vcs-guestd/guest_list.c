@@ -3,11 +3,6 @@
 #include <string.h>
 #include "guest_list.h"
 
-_Static_assert(sizeof(struct guest_msg) <= VCS_GROUP_MESSAGE_MAX,
-	       "must fit into one group message");
-
-#define IS_TERMINATED(field)	memchr(field, 0, sizeof(field))
-
 bool guest_name_is_valid(const char *name)
 {
 	size_t i;
@@ -16,23 +11,6 @@ bool guest_name_is_valid(const char *name)
 		if (name[i] == '/' || (unsigned char)name[i] < ' ')
 			return false;
 	return i && i < NAME_SIZE && *name != '.';
-}
-
-bool guest_msg_is_valid(const struct guest_msg *msg)
-{
-	const struct guest *guest = &msg->guest;
-
-	if (msg->magic != GMSG_MAGIC || msg->kind >= GMSG_KINDS)
-		return false;
-	if (msg->kind == GMSG_SYNC_END)
-		return true;
-	if (msg->kind == GMSG_SYNC_HOST || msg->kind == GMSG_HOST_STATUS)
-		return msg->number < HOSTS_MAX && IS_TERMINATED(msg->host.unavailable);
-	if (msg->kind == GMSG_SYNC_GUEST && msg->number >= GUESTS_MAX)
-		return false;
-	return guest_name_is_valid(guest->name) && IS_TERMINATED(guest->uuid) &&
-	       IS_TERMINATED(guest->error) && guest->state < GUEST_STATES &&
-	       guest->reason < MOVE_REASONS;
 }
 
 struct guest *guest_lookup(const struct guest_list *list, const char *name)

@@ -84,7 +84,7 @@ struct guest {
 	/* @host has permission to start QEMU, but has not yet reported that QEMU is running. */
 	uint8_t starting;
 	uint8_t interrupted;		/* @last_host failed while the guest was GUEST_RUNNING */
-	uint8_t unused[2];		/* keeps the message format; 1.0.0-rc1 sets these */
+	uint16_t opaque;		/* set by 1.0.0-rc1, which must get the value back */
 	/* The guest is being removed, so @host must erase the guest file. */
 	uint8_t removed;
 };
@@ -152,11 +152,8 @@ enum guest_msg_kind {
 	GMSG_KINDS
 };
 
-/* Detects a protocol or byte order mismatch. Change the value whenever the protocol changes. */
-#define GMSG_MAGIC	0x7667753a
-
+/* message.c defines the encoding. */
 struct guest_msg {
-	uint32_t magic;
 	uint32_t kind;
 	/*
 	 * The sender's sequence number for this message. In a GMSG_SYNC_* message, this field holds
@@ -173,8 +170,6 @@ struct guest_msg {
 
 /* Returns true if @name is a valid guest name, which must also be usable as a file name. */
 bool guest_name_is_valid(const char *name);
-/* Returns true if @msg is well-formed. Call this before applying a message. */
-bool guest_msg_is_valid(const struct guest_msg *msg);
 
 /* If the guest or host is not in @list, the lookups return NULL and host_bit() returns 0. */
 struct guest *guest_lookup(const struct guest_list *list, const char *name);

@@ -6,7 +6,7 @@
 #include <netinet/in.h>
 #include "storage.h"
 
-#define RESTART_TIMEOUT_MS	30000	/* time allowed for restarting the daemon and libvirtd */
+#define RESTART_TIMEOUT_MS	30000	/* time allowed for restarting the daemon */
 
 struct job_context {
 	struct job job;

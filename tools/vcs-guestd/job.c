@@ -14,6 +14,7 @@
 #include "lib/log.h"
 #include "domain_xml.h"
 #include "guestd.h"
+#include "upgrade.h"
 #include "virt.h"
 
 #define URI_SIZE		256
@@ -475,11 +476,38 @@ static bool recover_libvirt_temp_definition(struct worker *w, char **own)
 	return done;
 }
 
+/*
+ * If *@xml, the definition of a stopped guest of 0.5.0, has UEFI variables on GFS2, imports them
+ * and replaces *@xml. The variables are then restored as in a failover. Their old file is kept.
+ * @is_defined: *@xml is libvirt's definition, which must change too
+ */
+static bool upgrade_uefi_guest(struct worker *w, char **xml, bool is_defined)
+{
+	char nvram[PATH_MAX], directory[PATH_MAX];
+
+	if (firmware_find_local_file(&w->shared, *xml, FIRMWARE_NVRAM, nvram) || !*nvram ||
+	    shared_mount_point_of(&w->shared, VIRT_NVRAM_DIR))
+		return true;
+	if (!store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) ||
+	    !firmware_import_nvram(nvram, directory, w->guest, w->error))
+		return false;
+	char *upgraded = upgrade_nvram_path(*xml, nvram);
+
+	if (!upgraded)
+		return set_error(w->error, "out of memory");
+	log_text(LOG_NOTICE, "%s: copying its UEFI variables from %s to local storage",
+		 w->guest->name, nvram);
+	free(*xml);
+	*xml = upgraded;
+	return !is_defined || define_domain(w, upgraded);
+}
+
 /* Defines the guest in the local libvirt. Fails if the only definition has stale disks. */
 static bool job_define_guest(struct worker *w)
 {
 	struct guest header = { 0 };
-	char *file = store_read_guest_file(&w->shared, w->guest->name, &header, w->error);
+	bool is_old = false;
+	char *file = store_read_guest_file(&w->shared, w->guest->name, &header, &is_old, w->error);
 	char *own = w->domain ? get_persistent_xml(w->domain) : NULL;
 	/* On the guest's last host, libvirt's definition is at least as new as the guest file. */
 	bool is_last = own && (w->guest->last_host ?: header.host) == w->guest->host;
@@ -487,6 +515,10 @@ static bool job_define_guest(struct worker *w)
 	const char *xml;
 	bool done;
 
+	if (is_old && !is_last && !running && !upgrade_uefi_guest(w, &file, false)) {
+		free(file);
+		file = NULL;
+	}
 	if (!is_last && !running && last_host_switched_images(w, file, &header))
 		w->guest->unsaved = make_mismatching_fingerprint(file);
 	xml = is_last ? own : choose_domain_xml(w->guest, &header, file, own, running);
@@ -496,6 +528,7 @@ static bool job_define_guest(struct worker *w)
 		done = define_running_guest(w, xml) && (is_last || restore_nvram_if_paused(w));
 	else if (is_last)
 		done = file && recover_libvirt_temp_definition(w, &own) &&
+		       (!is_old || upgrade_uefi_guest(w, &own, true)) &&
 		       define_stopped_guest(w, own, file, &header, true);
 	else
 		done = file && define_stopped_guest(w, xml, file, &header, false);

@@ -21,6 +21,8 @@
 #include "lib/text.h"
 #include "lib/daemon.h"
 #include "guestd.h"
+#include "message.h"
+#include "upgrade.h"
 
 enum { EXIT_USAGE = 2, EXIT_RESTART };
 
@@ -46,8 +48,11 @@ static const char usage_text[] = "usage: vcs-guestd [-f] [-l LINK] [-s SCHEME] C
 
 static int send_group_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
+	uint8_t data[GMSG_SIZE];
+
 	(void)node;
-	return vcs_listener_send(listener, (struct vcs_recovery_id){ seq }, msg, sizeof(*msg));
+	guest_msg_encode(msg, data);
+	return vcs_listener_send(listener, (struct vcs_recovery_id){ seq }, data, sizeof(data));
 }
 
 static void defer_recovery_done_report(struct node *node, uint64_t seq)
@@ -100,8 +105,13 @@ static void on_group_message(struct vcs_listener *listener, uint32_t nodeid, con
 
 	if (node_receive(node, nodeid, data, len))
 		return;
-	log_text(LOG_ERR, "invalid message from node %u: it may be running a newer vcs-guestd",
-		 nodeid);
+	if (guest_msg_version(data, len) > GMSG_VERSION)
+		log_text(LOG_ERR,
+			 "node %u sends messages of version %u, but this daemon knows only version %u: upgrade vcs-guestd on this host",
+			 nodeid, guest_msg_version(data, len), GMSG_VERSION);
+	else
+		log_text(LOG_ERR,
+			 "invalid message from node %u: check its version of vcs-guestd", nodeid);
 	/* Skipping a message would corrupt the guest list, so restart and fetch the list again. */
 	if (((struct node *)node)->has_list)
 		_exit(EXIT_RESTART);
@@ -286,7 +296,7 @@ static int run_daemon(bool foreground)
 		log_text(LOG_ERR, "cannot start monitoring libvirt events: %m");
 		return 1;
 	}
-	if (!join_group())
+	if (!join_group() || !upgrade_leave_direct_io_group(job_template.cluster))
 		return 1;
 	fds[FD_GROUP].fd = vcs_listener_fd(listener);
 	for (i = 0; i < FD_COUNT; i++)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/guestd_client.h"
+#include "message.h"
 #include "node.h"
 
 #define TICK_MS		250
@@ -36,7 +37,6 @@ struct local_guest *node_local_guest(struct node *node, const struct guest *gues
 
 static bool send_msg(struct node *node, uint64_t seq, struct guest_msg *msg)
 {
-	msg->magic = GMSG_MAGIC;
 	msg->time = node->time;
 	if (!node->ops->send_msg(node, seq, msg))
 		return true;
@@ -275,10 +275,7 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	bool accepted;
 	uint32_t i;
 
-	if (len != sizeof(msg))
-		return false;
-	memcpy(&msg, data, len);
-	if (!guest_msg_is_valid(&msg))
+	if (!guest_msg_decode(&msg, data, len))
 		return false;
 	if (msg.kind <= GMSG_SYNC_END) {
 		if (recovery_receive_sync_msg(&node->recovery, &node->list, &msg))

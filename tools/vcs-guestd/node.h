@@ -131,7 +131,7 @@ int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time);
 void node_stop_for_recovery(struct node *node);
 void node_recovery_start(struct node *node, const struct vcs_change *change);
 void node_recovery_finish(struct node *node);
-/* Applies a group message. Returns false if the message is malformed. */
+/* Applies a group message. Returns false if guest_msg_decode() rejects the message. */
 bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len);
 
 /* Records the result of a job that was started by node_ops.queue_job(). */

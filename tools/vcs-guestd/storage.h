@@ -39,6 +39,9 @@ bool path_is_on_failed_fs(const struct shared_mounts *shared, const char *path);
  * Each managed guest has a guest file, vcs-guests/NAME.xml, on the filesystem of its first disk.
  * The file has a one-line header with the persistent fields of struct guest, followed by the domain
  * XML. Only the guest's host writes the file.
+ *
+ * This is version 1 of the format, which also covers the copies of the firmware state. The header
+ * of a later version begins with "version=N". Such a guest is neither loaded nor written.
  */
 
 #define STORE_DIR	"vcs-guests"
@@ -52,9 +55,12 @@ int store_find_guest_file(const struct shared_mounts *shared, const char *name, 
 /* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
 bool store_scan_guest_files(const struct shared_mounts *shared, struct host_scan *scan,
 			    char *error);
-/* Reads a guest file. Fills in @header, and returns the XML (to be freed) or NULL on failure. */
+/*
+ * Reads a guest file. Fills in @header, and returns the XML (to be freed) or NULL on failure. Sets
+ * @upgraded if the file is from 0.5.0.
+ */
 char *store_read_guest_file(const struct shared_mounts *shared, const char *name,
-			    struct guest *header, char *error);
+			    struct guest *header, bool *upgraded, char *error);
 /*
  * Concatenates the guest files of all guests except @name. Returns a string that the caller frees,
  * or NULL if out of memory.
@@ -62,7 +68,7 @@ char *store_read_guest_file(const struct shared_mounts *shared, const char *name
 char *store_read_other_guests(const struct shared_mounts *shared, const char *name);
 /*
  * Sets @directory to the directory that holds the guest file of @name. If there is no such file,
- * uses STORE_DIR under @root, or fails if @root is NULL.
+ * uses STORE_DIR under @root, or fails if @root is NULL. Fails if the file has a later version.
  *
  * @is_new: if true, fail if the guest file already exists.
  */
@@ -92,6 +98,9 @@ bool store_file_equals(const char *path, const char *data, size_t len);
 /* Atomically and durably replaces @path, which belongs to @guest. Sets errno on failure. */
 bool store_replace_file(const char *path, const char *data, size_t len, const struct guest *guest,
 			char *error);
+/* Like store_replace_file(), but succeeds without a change if @path exists. */
+bool store_create_file(const char *path, const char *data, size_t len, const struct guest *guest,
+		       char *error);
 
 /*
  * Firmware state: the UEFI variables and the TPM state of a guest. The files stay in libvirt's
@@ -116,6 +125,9 @@ bool firmware_check_not_on_gfs2(const struct shared_mounts *shared, const char *
 /* Copies the guest's local firmware files to @directory on GFS2. Sets errno on failure. */
 bool firmware_save(const struct shared_mounts *shared, const char *directory,
 		   const struct guest *guest, const char *xml, char *error);
+/* Makes the file @source the guest's copy of its UEFI variables, unless there is a copy already. */
+bool firmware_import_nvram(const char *source, const char *directory, const struct guest *guest,
+			   char *error);
 /* Restores a local firmware file from @directory. A nonempty file is kept unless @overwrite. */
 bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 		      const struct guest *guest, const char *xml, enum firmware_kind kind,

@@ -13,10 +13,12 @@
 #include <unistd.h>
 #include "lib/file.h"
 #include "storage.h"
+#include "upgrade.h"
 #include "virt.h"
 
 #define SUFFIX		".xml"
 #define FILE_MAX	(64 << 20)	/* large enough for an Arm UEFI variable store */
+#define VERSION		1
 #define HEADER(uuid, wanted) \
 	"<!-- vcs-guestd: uuid=" uuid " wanted=" wanted \
 	" host=%u prefer=%u memory_mib=%u unsaved=%u -->"
@@ -102,6 +104,17 @@ bool store_file_equals(const char *path, const char *data, size_t len)
 	return same;
 }
 
+/* Fails if @text, which was read from @path, begins with the header of a later version. */
+static bool check_version(const char *path, const char *text, char *error)
+{
+	unsigned int version;
+
+	return sscanf(text, "<!-- vcs-guestd: version=%u", &version) != 1 || version <= VERSION ||
+	       set_error(error,
+			 "%s has format version %u, but this daemon knows only version %u: upgrade vcs-guestd on this host",
+			 path, version, VERSION);
+}
+
 static bool parse_guest_file_header(const char *text, struct guest *guest)
 {
 	char wanted[8] = "";
@@ -117,16 +130,19 @@ static bool parse_guest_file_header(const char *text, struct guest *guest)
 static bool read_guest_file_header(const char *path, struct guest *guest, char *error)
 {
 	char *text = read_trusted_file(path);
-	bool valid = text && parse_guest_file_header(text, guest);
+	bool valid = false;
 
 	if (!text && errno != ENOENT)
 		set_error(error,
 			  "ignoring guest file %s: %m; it must be owned by root and writable only by root",
 			  path);
-	else if (text && !valid)
-		set_error(error,
-			  "%s: invalid header line: move the file away, and add the guest again",
-			  path);
+	if (text && check_version(path, text, error)) {
+		upgrade_guest_file(&text);
+		valid = parse_guest_file_header(text, guest) ||
+			set_error(error,
+				  "%s: invalid header line: move the file away, and add the guest again",
+				  path);
+	}
 	free(text);
 	return valid;
 }
@@ -183,7 +199,7 @@ bool store_scan_guest_files(const struct shared_mounts *shared, struct host_scan
 }
 
 char *store_read_guest_file(const struct shared_mounts *shared, const char *name,
-			    struct guest *header, char *error)
+			    struct guest *header, bool *upgraded, char *error)
 {
 	char path[PATH_MAX], *text;
 	int found = store_find_guest_file(shared, name, path);
@@ -198,7 +214,12 @@ char *store_read_guest_file(const struct shared_mounts *shared, const char *name
 	text = read_trusted_file(path);
 	if (!text)
 		set_error(error, "cannot read %s: %m", path);
-	else if (!parse_guest_file_header(text, header))
+	if (!text || !check_version(path, text, error)) {
+		free(text);
+		return NULL;
+	}
+	*upgraded = upgrade_guest_file(&text);
+	if (!parse_guest_file_header(text, header))
 		header->host = 0;
 	else if (strchr(text, '\n'))
 		memmove(text, strchr(text, '\n') + 1, strlen(strchr(text, '\n')));
@@ -274,6 +295,25 @@ bool store_replace_file(const char *path, const char *data, size_t len, const st
 	return write_file_atomic(path, data, len, guest, !access(path, F_OK), error);
 }
 
+bool store_create_file(const char *path, const char *data, size_t len, const struct guest *guest,
+		       char *error)
+{
+	char why[TEXT_SIZE];
+
+	return !access(path, F_OK) || write_file_atomic(path, data, len, guest, false, why) ||
+	       errno == EEXIST || set_error(error, "%s", why);
+}
+
+/* Fails if the guest file @path has a later version. A file that is unreadable may be replaced. */
+static bool check_may_replace(const char *path, char *error)
+{
+	char *text = store_read_file(path, &(struct stat){ 0 });
+	bool known = !text || check_version(path, text, error);
+
+	free(text);
+	return known;
+}
+
 bool store_get_directory(const struct shared_mounts *shared, const char *root, const char *name,
 			 bool is_new, char *directory, char *error)
 {
@@ -283,7 +323,8 @@ bool store_get_directory(const struct shared_mounts *shared, const char *root, c
 		return set_error(error,
 				 "the guest is already managed by the cluster; its definition is %s",
 				 directory);
-	if (reject_duplicate_guest_file(found, directory, error))
+	if (reject_duplicate_guest_file(found, directory, error) ||
+	    (found && !check_may_replace(directory, error)))
 		return false;
 	if (found)
 		*strrchr(directory, '/') = '\0';
@@ -323,6 +364,21 @@ bool store_guest_file_is_current(const char *directory, const struct guest *gues
 	return current;
 }
 
+/* Keeps a copy of the guest file @path if that is from an earlier release. */
+static bool save_original(const char *path, const struct guest *guest, char *error)
+{
+	char *text = read_trusted_file(path), *upgraded = text ? strdup(text) : NULL;
+	char copy[PATH_MAX + sizeof(UPGRADE_ORIGINAL_SUFFIX)];
+
+	snprintf(copy, sizeof(copy), "%s" UPGRADE_ORIGINAL_SUFFIX, path);
+	bool done = !upgraded || !upgrade_guest_file(&upgraded) ||
+		    store_create_file(copy, text, strlen(text), guest, error);
+
+	free(upgraded);
+	free(text);
+	return done;
+}
+
 bool store_write_guest_file(const char *directory, const struct guest *guest, const char *xml,
 			    bool is_new, char *error)
 {
@@ -332,7 +388,8 @@ bool store_write_guest_file(const char *directory, const struct guest *guest, co
 	if (!text)
 		return set_error(error, "out of memory");
 	store_fsync_libvirt_dir();
-	done = write_file_atomic(path, text, strlen(text), guest, !is_new && !access(path, F_OK),
+	done = save_original(path, guest, error) &&
+	       write_file_atomic(path, text, strlen(text), guest, !is_new && !access(path, F_OK),
 				 error);
 	free(text);
 	return done;
@@ -340,10 +397,11 @@ bool store_write_guest_file(const char *directory, const struct guest *guest, co
 
 void store_update_header(const struct shared_mounts *shared, const struct guest *guest)
 {
-	char path[PATH_MAX], old[HEADER_SIZE], header[HEADER_SIZE];
+	char path[PATH_MAX], old[HEADER_SIZE], header[HEADER_SIZE], ignored[TEXT_SIZE];
 	int fd;
 
-	if (store_find_guest_file(shared, guest->name, path) != 1)
+	if (store_find_guest_file(shared, guest->name, path) != 1 ||
+	    !check_may_replace(path, ignored))
 		return;
 	fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	if (fd < 0)

@@ -26,6 +26,7 @@ static inline bool set_error(char *error, const char *fmt, ...)
 #define VIRT_URI	"qemu:///system"
 #define VIRT_CONFIG_DIR	"/etc/libvirt/qemu"	/* persistent definitions */
 #define VIRT_STATE_DIR	"/run/libvirt/qemu"	/* live definitions */
+#define VIRT_NVRAM_DIR	"/var/lib/libvirt/qemu/nvram"
 
 /* Copies this thread's last libvirt error to @error. Returns false. */
 static inline bool set_virt_error(char *error)

@@ -6,6 +6,8 @@
  */
 #include <string.h>
 #include "vcs-guestd/guestd.h"
+#include "vcs-guestd/message.h"
+#include "vcs-guestd/upgrade.h"
 #include "guestd.h"
 
 #define CHECKSUMS	4096
@@ -233,7 +235,7 @@ bool __wrap_node_receive(struct node *node, uint32_t nodeid, const void *data, s
 		expect(!world.is_hostile);
 		return false;
 	}
-	memcpy(&msg, data, sizeof(msg));
+	expect(guest_msg_decode(&msg, data, len));
 	if (msg.kind <= GMSG_SYNC_END)
 		return true;
 	if (msg.tag > sender->ordered_tag)
@@ -256,6 +258,11 @@ int server_open(void)
 }
 
 bool events_start(void)
+{
+	return true;
+}
+
+bool upgrade_leave_direct_io_group(const char *cluster)
 {
 	return true;
 }

@@ -15,6 +15,7 @@
 #include "vcs-guestd/node.h"
 #include "vcs-guestd/guest_list.h"
 #include "vcs-guestd/storage.h"
+#include "vcs-guestd/message.h"
 #include "test.h"
 
 #define ALLOWED	0
@@ -65,6 +66,14 @@ void __wrap_node_name_read(const char *dir, const char *cluster, uint32_t nodeid
 	strcpy(name, nodeid == 2 ? "bee" : "");
 }
 
+static void deliver(uint32_t nodeid, const struct guest_msg *msg)
+{
+	uint8_t data[GMSG_SIZE];
+
+	guest_msg_encode(msg, data);
+	assert_true(node_receive(&node, nodeid, data, sizeof(data)));
+}
+
 static int send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
 	sent = *msg;
@@ -108,11 +117,11 @@ json_t *__wrap_guestd_request(const char *verb, const char *guest, unsigned int 
 	server_dispatch(&node, &(struct job_context){ .cluster = "alpha" });
 	while ((len = read(connection[0], reply, sizeof(reply))) < 0) {
 		clock_ms += node_run_pending_work(&node, clock_ms, 0);
-		if (sent.magic && before_delivery)
+		if (sent.tag && before_delivery)
 			before_delivery();
-		if (sent.magic && !group_is_stopped)
-			node_receive(&node, 1, &sent, sizeof(sent));
-		sent.magic = 0;
+		if (sent.tag && !group_is_stopped)
+			deliver(1, &sent);
+		sent.tag = 0;
 	}
 	close(connection[0]);
 	return json_loadb(reply, len, 0, NULL);
@@ -227,9 +236,9 @@ static void move_guest_during_request(void)
 	struct guest_msg other = sent;
 
 	other.kind = GMSG_PREFER;
-	node_receive(&node, 2, &other, sizeof(other));
+	deliver(2, &other);
 	other.tag += 100;
-	node_receive(&node, 1, &other, sizeof(other));
+	deliver(1, &other);
 	web->host = 2;
 }
 

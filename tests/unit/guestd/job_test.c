@@ -7,15 +7,17 @@
 #include <ftw.h>
 #include <glob.h>
 #include <limits.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/dlmd_socket.h"
 #include "vcs-guestd/storage.h"
 #include "vcs-guestd/guestd.h"
 #include "vcs-guestd/virt.h"
-#include "test.h"
+#include "fixture.h"
 
 #define UUID	"11111111-1111-1111-1111-111111111111"
 #define DOMAIN	"<domain type='test'><name>web</name><uuid>" UUID "</uuid><memory>8192</memory>" \
@@ -168,12 +170,12 @@ int __wrap_fsync(int fd)
  */
 static const struct mount {
 	const char *cluster, *mountinfo, *protocol;
-} *mount;
+} *mounted;
 
 FILE *__wrap_fopen(const char *path, const char *mode)
 {
-	const char *text = strstr(path, "mountinfo") ? mount->mountinfo :
-			   strstr(path, "proto_name") ? mount->protocol : "8:1\n";
+	const char *text = strstr(path, "mountinfo") ? mounted->mountinfo :
+			   strstr(path, "proto_name") ? mounted->protocol : "8:1\n";
 
 	return fmemopen((char *)text, strlen(text), mode);
 }
@@ -424,9 +426,9 @@ static void only_root_mount_of_cluster_gfs2_is_shared_storage(void **state)
 	};
 	struct shared_mounts shared;
 
-	for (mount = mounts; mount < mounts + ARRAY_SIZE(mounts); mount++) {
-		__real_shared_mounts_find(&shared, mount->cluster);
-		assert_int_equal(shared.nr, mount == mounts);
+	for (mounted = mounts; mounted < mounts + ARRAY_SIZE(mounts); mounted++) {
+		__real_shared_mounts_find(&shared, mounted->cluster);
+		assert_int_equal(shared.nr, mounted == mounts);
 		shared_mounts_free(&shared);
 	}
 }
@@ -439,9 +441,9 @@ static void localflocks_mount_option_is_detected(void **state)
 	};
 	struct shared_mounts shared;
 
-	for (mount = mounts; mount < mounts + ARRAY_SIZE(mounts); mount++) {
-		__real_shared_mounts_find(&shared, mount->cluster);
-		assert_int_equal(shared.has_local_locks, mount == mounts);
+	for (mounted = mounts; mounted < mounts + ARRAY_SIZE(mounts); mounted++) {
+		__real_shared_mounts_find(&shared, mounted->cluster);
+		assert_int_equal(shared.has_local_locks, mounted == mounts);
 		shared_mounts_free(&shared);
 	}
 }
@@ -1139,6 +1141,149 @@ static void unmanaged_guest_on_gfs2_is_reported(void **state)
 	assert_string_equal(run_job(JOB_SCAN)->scan.unmanaged, "web");
 }
 
+/* The files of earlier releases, in tests/stored */
+
+#define UEFI_UUID	"22222222-2222-2222-2222-222222222222"
+#define UEFI_COPY	"vcs-guests/" UEFI_UUID ".nvram"
+#define UEFI_LOCAL	VIRT_NVRAM_DIR "/" UEFI_UUID "_VARS.fd"
+
+/* Runs a shell command, in which $1 is the directory of @release. Returns true on success. */
+static bool shell(const char *release, const char *command)
+{
+	char line[3 * PATH_MAX];
+
+	snprintf(line, sizeof(line), "set -- '%s'; %s", fixture_path(release), command);
+	return !system(line);
+}
+
+/* Gives the host an empty /var/lib and /run, and GFS2 the files of @release. */
+static void install_release(const char *release)
+{
+	if (getuid() || unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL))
+		skip();
+	assert_false(mount("none", "/var/lib", "tmpfs", 0, NULL));
+	assert_false(mount("none", "/run", "tmpfs", 0, NULL));
+	assert_true(shell(release, "cp -r \"$1\"/gfs2/. . && chmod -R go= ."));
+}
+
+static void discover_guest(const char *name)
+{
+	ctx.job = (struct job){ .kind = JOB_SCAN };
+	job_run(&ctx);
+	assert_string_equal(ctx.job.scan.load_error, "");
+	assert_int_equal(ctx.job.scan.nr_files, 2);
+	guest = ctx.job.scan.files[!!strcmp(ctx.job.scan.files->name, name)];
+	free(ctx.job.scan.files);
+}
+
+static void define_guest_on(uint32_t host)
+{
+	guest.host = host;
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
+	if (domain)
+		virDomainFree(domain);
+	domain = virDomainLookupByName(libvirt, guest.name);
+}
+
+static void guest_of_0_5_0_starts_and_only_its_host_converts_the_file(void **state)
+{
+	install_release("0.5.0");
+	discover_guest("web");
+	assert_string_equal(guest.uuid, UUID);
+	assert_true(guest.want_running && guest.host == 1 && guest.prefer == 2);
+	assert_true(guest.memory_mib == 8 && !guest.unsaved);
+	define_guest_on(2);
+	assert_string_equal(run_job(JOB_START)->error, "");
+	assert_true(shell("0.5.0", "diff -r \"$1\"/gfs2 ."));
+
+	/* Save twice, because the second save reuses the inode of the original. */
+	for (guest.prefer = 3; guest.prefer < 5; guest.prefer++)
+		assert_string_equal(run_job(JOB_SAVE)->error, "");
+	assert_true(file_contains("vcs-guests/web.xml", "prefer=4 memory_mib=8 unsaved=0 -->"));
+	assert_true(shell("0.5.0", "cmp \"$1\"/gfs2/vcs-guests/web.xml vcs-guests/web.xml.orig"));
+	discover_guest("web");
+}
+
+static void assert_uefi_guest_is_converted(const char *variables)
+{
+	assert_true(domain_xml_contains("<nvram>" UEFI_LOCAL "</nvram>"));
+	assert_true(file_contains(UEFI_LOCAL, variables));
+	assert_string_equal(run_job(JOB_START)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
+	assert_true(file_contains("vcs-guests/uefi.xml", UEFI_LOCAL));
+	assert_true(file_contains(UEFI_COPY, variables));
+	assert_true(shell("0.5.0", "cmp \"$1\"/gfs2/uefi_VARS.fd uefi_VARS.fd"));
+}
+
+static void uefi_guest_of_0_5_0_keeps_its_variables_on_its_last_host(void **state)
+{
+	char xml[1024] = "";
+
+	install_release("0.5.0");
+	fixture_read("0.5.0/gfs2/vcs-guests/uefi.xml", xml, sizeof(xml) - 1, 0);
+	domain = virDomainDefineXML(libvirt, xml);
+	assert_true(shell("", "mkdir -p " VIRT_NVRAM_DIR));
+	write_file(VIRT_NVRAM_DIR "/uefi_VARS.fd", "from before the move to GFS2");
+	discover_guest("uefi");
+	define_guest_on(1);
+	assert_uefi_guest_is_converted("boot order");
+}
+
+static void uefi_guest_of_0_5_0_keeps_its_variables_on_another_host(void **state)
+{
+	install_release("0.5.0");
+	discover_guest("uefi");
+	define_guest_on(2);
+	assert_uefi_guest_is_converted("boot order");
+}
+
+/* The first host has run the guest and saved its variables, but not yet the guest file. */
+static void second_conversion_keeps_newer_uefi_variables(void **state)
+{
+	install_release("0.5.0");
+	write_file(UEFI_COPY, "changed");
+	discover_guest("uefi");
+	define_guest_on(3);
+	assert_uefi_guest_is_converted("changed");
+}
+
+/* During a rolling upgrade, 1.0.0-rc1 must be able to read what this release writes. */
+static void guest_files_of_rc1_are_read_and_written_unchanged(void **state)
+{
+	install_release("1.0.0-rc1");
+	discover_guest("uefi");
+	define_guest_on(1);
+	assert_true(file_contains("/run/uefi_VARS.fd", "boot order"));
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
+	discover_guest("web");
+	define_guest_on(1);
+	assert_string_equal(run_job(JOB_START)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
+	assert_true(shell("1.0.0-rc1", "diff -r -x '.*' \"$1\"/gfs2 ."));
+}
+
+static void guest_file_of_later_version_is_neither_used_nor_written(void **state)
+{
+	const char *nvram = save_uefi_guest();
+	struct shared_mounts shared;
+
+	assert_true(shell("", "sed -i -E '1s/uuid=(.*) {10}$/version=2 uuid=\\1/' vcs-guests/web.xml"
+			      " && cp -r vcs-guests before"));
+	write_file(nvram, "second");
+	assert_non_null(strstr(run_job(JOB_SCAN)->scan.load_error, "has format version 2"));
+	assert_int_equal(ctx.job.scan.nr_files, 0);
+	assert_non_null(strstr(run_job(JOB_SAVE)->error, "has format version 2"));
+	guest.host = 2;
+	guest.want_running = true;
+	virDomainUndefineFlags(domain, 0);
+	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "has format version 2"));
+	assert_null(virDomainLookupByName(libvirt, "web"));
+	__wrap_shared_mounts_find(&shared, "");
+	store_update_header(&shared, &guest);
+	shared_mounts_free(&shared);
+	assert_true(shell("", "diff -r before vcs-guests"));
+}
+
 static int set_up(void **state)
 {
 	ctx.cluster = "none";
@@ -1228,6 +1373,12 @@ int main(void)
 		TEST(migration_check_is_repeated_if_libvirt_loses_the_result),
 		TEST(guest_sharing_a_writable_image_is_refused),
 		TEST(unmanaged_guest_on_gfs2_is_reported),
+		TEST(guest_of_0_5_0_starts_and_only_its_host_converts_the_file),
+		TEST(uefi_guest_of_0_5_0_keeps_its_variables_on_its_last_host),
+		TEST(uefi_guest_of_0_5_0_keeps_its_variables_on_another_host),
+		TEST(second_conversion_keeps_newer_uefi_variables),
+		TEST(guest_files_of_rc1_are_read_and_written_unchanged),
+		TEST(guest_file_of_later_version_is_neither_used_nor_written),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Converts what earlier releases of vcs-guestd have left behind.
+ *
+ * Every host reads a guest file, but only the guest's host may write it. A file of 0.5.0 is
+ * therefore converted in memory whenever it is read, until the guest's host next saves the guest.
+ * That needs no lock, and no host can replace a newer definition with a converted one.
+ */
+#ifndef GUESTD_UPGRADE_H
+#define GUESTD_UPGRADE_H
+
+#include <stdbool.h>
+
+/* The guest's host keeps a copy of a converted guest file under this suffix. */
+#define UPGRADE_ORIGINAL_SUFFIX	".orig"
+
+/* If the guest file *@text is from 0.5.0, reallocates and converts it, and returns true. */
+bool upgrade_guest_file(char **text);
+/*
+ * 0.5.0 required a guest's UEFI variables to be on GFS2. Returns a copy of @xml that names a local
+ * file instead, or NULL if out of memory. @old_path is the file that @xml names.
+ */
+[[nodiscard]] char *upgrade_nvram_path(const char *xml, const char *old_path);
+/*
+ * 1.0.0-rc1 was a member of a second group while any guest used direct I/O. The kernel evicts the
+ * node unless the next daemon takes over that membership. Takes it over, and leaves the group. On
+ * failure, logs an error and returns false.
+ */
+[[nodiscard]] bool upgrade_leave_direct_io_group(const char *cluster);
+
+#endif
