@@ -124,6 +124,19 @@ def test_similar_keys_are_not_renamed(shell, root, name, text):
     assert read_files(root) == {name: text, VERSION: b'1\n'}
 
 
+def test_ambiguous_values_keep_their_meaning_but_only_at_the_upgrade(shell, root):
+    unchanged = b'[node 1]\nplug = 1 ; left\noption.a = #1\noption.b =\noption.c=;x\ntimeout = "3"\n'
+    before = unchanged + (b'secret.password = "a b" ; quoted\npdu.option.x:a #b \r\n'
+                          b'pdu.plug = \xe2\x80\x9c7')
+    install(root, {FENCE_CONF: before})
+    shell(UPGRADE)
+    assert (root / FENCE_CONF).read_bytes() == unchanged + (
+        b'; quoted\nsecret.password (literal) = "a b"\npdu.option.x (literal) = a #b\n'
+        b'pdu.plug (literal) = \xe2\x80\x9c7')
+    (root / FENCE_CONF).write_bytes(before)
+    assert shell(UPGRADE) == ''
+
+
 def test_each_different_original_is_kept(shell, root):
     install(root, OLD)
     shell(UPGRADE)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Converts the contents of the files of 0.5.0, and leaves later formats as they are. The caller
+ * Converts the contents of earlier files, which are those of 0.5.0 unless noted. The caller
  * frees a returned text. The functions exit if memory runs out.
  */
 #ifndef UPGRADE_CONVERT_H
@@ -10,6 +10,8 @@
 
 [[nodiscard]] char *convert_cluster_conf(const char *text);
 [[nodiscard]] char *convert_fence_conf(const char *text);
+/* For fence.conf up to 1.0.0-rc1. In a later file, this would hide a mistake from its writer. */
+[[nodiscard]] char *convert_ambiguous_values(const char *text);
 /* Turns NAME.table into NAME.nodelist, in place. */
 void convert_nodelist(char *blob, size_t len);
 /* Turns NAME.complete into NAME.bootstrapped. Returns NULL if @text lacks a node of @conf. */

@@ -36,7 +36,7 @@ struct path {
 	char text[PATH_MAX];
 };
 
-static struct path conf_dir, state_dir;
+static struct path conf_dir, state_dir, version_file;
 
 __attribute__((format(printf, 1, 2)))
 static struct path make_path(const char *format, ...)
@@ -180,6 +180,19 @@ static void upgrade_cluster(const char *name)
 	}
 }
 
+/* The version is recorded last, so it is missing only if the files are from an earlier release. */
+static char *convert_fence_conf_fully(const char *text)
+{
+	char *renamed = convert_fence_conf(text);
+
+	if (exists(version_file.text))
+		return renamed;
+	char *converted = convert_ambiguous_values(renamed);
+
+	free(renamed);
+	return converted;
+}
+
 static void upgrade_conf_files(void)
 {
 	struct dirent **entries;
@@ -196,7 +209,7 @@ static void upgrade_conf_files(void)
 		if (strcmp(name, "fence"))
 			upgrade_cluster(name);
 		else
-			upgrade_conf(name, convert_fence_conf);
+			upgrade_conf(name, convert_fence_conf_fully);
 	}
 }
 
@@ -215,13 +228,12 @@ static void upgrade_fence_test_results(void)
 
 static void record_state_version(void)
 {
-	struct path path = make_path("%s/" STATE_VERSION_FILE, state_dir.text);
 	char text[16];
 
-	if (exists(path.text))
+	if (exists(version_file.text))
 		return;
-	write_file(path.text, text, sprintf(text, "%u\n", STATE_VERSION));
-	chmod(path.text, 0644);
+	write_file(version_file.text, text, sprintf(text, "%u\n", STATE_VERSION));
+	chmod(version_file.text, 0644);
 }
 
 int main(int argc, char **argv)
@@ -236,6 +248,7 @@ int main(int argc, char **argv)
 	}
 	conf_dir = make_path("%s/etc/vcs", root);
 	state_dir = make_path("%s" STATE_DIR, root);
+	version_file = make_path("%s/" STATE_VERSION_FILE, state_dir.text);
 
 	/* bootstrap_record_update() takes the same lock. */
 	umask(0022);
