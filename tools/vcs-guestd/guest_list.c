@@ -249,7 +249,7 @@ static void apply_domain_state_msg(struct guest_list *list, struct guest *guest,
 		if (guest->unsaved && !msg->guest.unsaved)
 			guest->failed_on = 0;
 		guest->unsaved = msg->guest.unsaved;
-		strcpy(guest->error, msg->guest.error);
+		memcpy(guest->error, msg->guest.error, TEXT_SIZE);
 		break;
 	case GMSG_STOPPING:
 		guest_set_state(guest, host, GUEST_STOPPING, msg->time);
@@ -259,7 +259,7 @@ static void apply_domain_state_msg(struct guest_list *list, struct guest *guest,
 		break;
 	case GMSG_FAILED:
 		guest->failed_on |= host_bit(list, host);
-		strcpy(guest->error, msg->guest.error);
+		memcpy(guest->error, msg->guest.error, TEXT_SIZE);
 		guest_set_state(guest, host,
 				guest->state < GUEST_STOPPED ? GUEST_ASSIGNED : GUEST_STOPPED,
 				msg->time);
