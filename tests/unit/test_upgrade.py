@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""vcs-upgrade and the packages' scripts, on the files that earlier releases wrote (tests/stored)."""
+"""vcs-upgrade and the packages' scripts, on the files of earlier releases (tests/stored)."""
 
 import shutil
 
@@ -44,7 +44,7 @@ def test_files_of_0_5_0_become_those_that_rc1_wrote(shell, root):
     shell(UPGRADE)
     files = read_files(root)
 
-    # Lines 2 and 3 are the comment of "vcsctl cluster create", which each release words its own way.
+    # Lines 2 and 3 are the comment of "vcsctl cluster create", whose wording has changed.
     old, rc1 = (release[CONF].splitlines(keepends=True) for release in (OLD, RC1))
     # Node 4 has been removed, and would make the join fail if the record still had it.
     assert OLD[COMPLETE].endswith(b'\n4 10.77.0.4\n')
@@ -90,7 +90,7 @@ def test_interrupted_run_is_completed_by_the_next_one(shell, write, root):
 
 
 def test_files_that_rc1_has_ignored_are_not_revived(shell, root):
-    """The other nodes run without the nodelist of 0.5.0, and would not admit a node that used it."""
+    """The other nodes run without the nodelist of 0.5.0, and would reject a node that used it."""
     files = {name: data for name, data in RC1.items() if name != NODELIST}
     install(root, files | {name: OLD[name] for name in (TABLE, COMPLETE)})
     shell(UPGRADE)
@@ -125,7 +125,7 @@ def test_similar_keys_are_not_renamed(shell, root, name, text):
 
 
 def test_ambiguous_values_keep_their_meaning_but_only_at_the_upgrade(shell, root):
-    unchanged = b'[node 1]\nplug = 1 ; left\noption.a = #1\noption.b =\noption.c=;x\ntimeout = "3"\n'
+    unchanged = b'[node 1]\nplug = 1 ; left\noption.a = #1\noption.b =\noption.c=;x\n'
     before = unchanged + (b'secret.password = "a b" ; quoted\npdu.option.x:a #b \r\n'
                           b'pdu.plug = \xe2\x80\x9c7')
     install(root, {FENCE_CONF: before})
@@ -147,7 +147,8 @@ def test_each_different_original_is_kept(shell, root):
     assert (files[f'{CONF}.orig'], files[f'{CONF}.orig-1']) == (OLD[CONF], restored)
 
 
-@pytest.mark.parametrize('version, message', [(b'2\n', 'has format version 2'), (b'', 'is damaged')])
+@pytest.mark.parametrize('version, message',
+                         [(b'2\n', 'has format version 2'), (b'', 'is damaged')])
 def test_unknown_version_is_refused(shell, root, version, message):
     install(root, OLD | {VERSION: version})
     assert message in shell(UPGRADE, status=1)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A message of any version begins with the byte VERSION_BASE + version, and MAGIC. In version 1,
- * the fields follow in the order of transfer_msg(), and the message is filled up to GMSG_SIZE bytes.
+ * the fields follow in the order of transfer_msg(), and the message is padded to GMSG_SIZE bytes.
  * Integers are little-endian. A string has a fixed size, and ends with a NUL. Bytes without a
  * meaning are sent as zeros, and ignored on receipt.
  */

@@ -11,15 +11,14 @@
 #include "virt.h"
 
 #define DIRECT_IO_GROUP	"direct-io"
+#define OLD_HEADER_FIELDS "<!-- vcs-guestd: uuid=%*s wanted=%*s host=%*u prefer=%*u memory_mib=%*u"
 
 bool upgrade_guest_file(char **text)
 {
 	int fields_end = 0, end = 0;
 	char *converted;
 
-	sscanf(*text, "<!-- vcs-guestd: uuid=%*s wanted=%*s host=%*u prefer=%*u memory_mib=%*u%n -->%n",
-	       &fields_end, &end);
-	if (!end ||
+	if (sscanf(*text, OLD_HEADER_FIELDS "%n -->%n", &fields_end, &end) == EOF || !end ||
 	    asprintf(&converted, "%.*s unsaved=0%s", fields_end, *text, *text + fields_end) < 0)
 		return false;
 	free(*text);
@@ -39,7 +38,8 @@ char *upgrade_nvram_path(const char *xml, const char *old_path)
 	 * Avoid libvirt's default name, NAME_VARS.fd. That file may still have the variables from
 	 * before the administrator moved them to GFS2.
 	 */
-	if (node && uuid && asprintf(&path, VIRT_NVRAM_DIR "/%s_VARS%s", uuid, extension ?: "") > 0) {
+	if (node && uuid &&
+	    asprintf(&path, VIRT_NVRAM_DIR "/%s_VARS%s", uuid, extension ?: "") > 0) {
 		xmlChar *escaped = xmlEncodeSpecialChars(doc, BAD_CAST path);
 
 		if (escaped) {
@@ -62,17 +62,22 @@ static void find_direct_io_group(const struct group_member *member, void *found)
 /* libvcs requires these callbacks, but the listener is gone before it could call them. */
 static void ignore_stop(struct vcs_listener *listener, void *arg)
 {
-	(void)listener, (void)arg;
+	(void)listener;
+	(void)arg;
 }
 
 static void ignore_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
 {
-	(void)listener, (void)change, (void)arg;
+	(void)listener;
+	(void)change;
+	(void)arg;
 }
 
 static void ignore_end(struct vcs_listener *listener, int error, void *arg)
 {
-	(void)listener, (void)error, (void)arg;
+	(void)listener;
+	(void)error;
+	(void)arg;
 }
 
 bool upgrade_leave_direct_io_group(const char *cluster)
@@ -81,7 +86,8 @@ bool upgrade_leave_direct_io_group(const char *cluster)
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .storage_fence_ok = true,
 	};
 	static const struct vcs_listener_ops ops = {
-		.size = sizeof(ops), .stop = ignore_stop, .start = ignore_start, .ended = ignore_end,
+		.size = sizeof(ops), .stop = ignore_stop, .start = ignore_start,
+		.ended = ignore_end,
 	};
 	struct vcs_listener *listener = NULL;
 	bool found = false;

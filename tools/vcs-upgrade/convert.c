@@ -14,6 +14,7 @@
 #include "convert.h"
 
 #define ASSIGN		"[ \t]*[=:][ \t]*"
+#define NAME		"[[:alnum:]_-]+"
 #define END_OF_VALUE	"([ \t\r]|$)"
 
 /* Replaces the second subexpression of @pattern, wherever that matches in a line. */
@@ -98,7 +99,7 @@ static void rename_fence_type_key(char *text, const char *line_start)
 	regmatch_t match[3];
 	char pattern[128];
 
-	snprintf(pattern, sizeof(pattern), "%s([[:alnum:]_-]+\\.)?cuts" ASSIGN, line_start);
+	snprintf(pattern, sizeof(pattern), "%s(" NAME "\\.)?cuts" ASSIGN, line_start);
 	for (; find(text, pattern, match); text += match[0].rm_eo) {
 		const char *device = match[2].rm_so < 0 ? "" : text + match[2].rm_so;
 		char *key = text + (*device ? match[2].rm_eo : match[1].rm_eo);
@@ -138,8 +139,8 @@ static bool is_ambiguous(const char *value, size_t len)
  */
 char *convert_ambiguous_values(const char *text)
 {
-	static const char key[] = "^(clusters|([[:alnum:]_-]+\\.)?"
-				  "(plug|(option|secret)\\.[[:alnum:]_-]+))" ASSIGN;
+	static const char key[] =
+		"^(clusters|(" NAME "\\.)?(plug|(option|secret)\\." NAME "))" ASSIGN;
 	regmatch_t match[3], end[3];
 	char *converted = NULL;
 	size_t size;

@@ -22,7 +22,9 @@ int main(void)
 	if (conf_load(&conf) || fence_file_get(&conf, 2, &sections))
 		return 1;
 	complete_note(&conf, json_pack("{s:i}", "nr_members", 4));
-	if (tried_note("lab", 2, config_target(config_load(conf.fence_path, error), "lab", 2)->devices))
+	struct target *target = config_target(config_load(conf.fence_path, error), "lab", 2);
+
+	if (tried_note("lab", 2, target->devices))
 		return 1;
 
 	for (u32 i = 0; i < 4; i++) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Has 1.0.0-rc1 write guest files, and records two messages, which it sent as they are in memory. */
+/* Has 1.0.0-rc1 write guest files, and records two messages, which it sent as raw structures. */
 #include "lib/file.h"
 #include "vcs-guestd/guestd.h"
 #include "libvirt.h"

@@ -7,6 +7,9 @@
 #include <sys/stat.h>
 
 #define GFS2	"/proc/self/cwd"
+#define DOMAIN	"<domain type='test'><name>%s</name><uuid>%s</uuid><memory>8192</memory>" \
+		"<os><type>hvm</type>%s</os><devices><disk type='file'><source file='" GFS2 \
+		"/%s'/><target dev='vda'/></disk></devices></domain>"
 
 static virConnectPtr libvirt;
 
@@ -34,19 +37,15 @@ static void write_text(const char *path, const char *text)
 
 static void define_guests(const char *nvram)
 {
-	static const char domain[] =
-		"<domain type='test'><name>%s</name><uuid>%s</uuid><memory>8192</memory>"
-		"<os><type>hvm</type>%s</os><devices><disk type='file'><source file='" GFS2
-		"/%s'/><target dev='vda'/></disk></devices></domain>";
 	char xml[1024], firmware[256];
 
 	libvirt = virConnectOpenAuth("test:///default", NULL, 0);
 	write_text("web.img", "");
 	write_text("uefi.img", "");
 	write_text(nvram, "boot order\n");
-	sprintf(xml, domain, "web", "11111111-1111-1111-1111-111111111111", "", "web.img");
+	sprintf(xml, DOMAIN, "web", "11111111-1111-1111-1111-111111111111", "", "web.img");
 	virDomainCreate(virDomainDefineXML(libvirt, xml));
 	sprintf(firmware, "<loader type='pflash'>/code</loader><nvram>%s</nvram>", nvram);
-	sprintf(xml, domain, "uefi", "22222222-2222-2222-2222-222222222222", firmware, "uefi.img");
+	sprintf(xml, DOMAIN, "uefi", "22222222-2222-2222-2222-222222222222", firmware, "uefi.img");
 	virDomainDefineXML(libvirt, xml);
 }

@@ -1267,8 +1267,8 @@ static void guest_file_of_later_version_is_neither_used_nor_written(void **state
 	const char *nvram = save_uefi_guest();
 	struct shared_mounts shared;
 
-	assert_true(shell("", "sed -i -E '1s/uuid=(.*) {10}$/version=2 uuid=\\1/' vcs-guests/web.xml"
-			      " && cp -r vcs-guests before"));
+	assert_true(shell("", "sed -i -E '1s/(uuid=.*) {10}$/version=2 \\1/' vcs-guests/web.xml"));
+	assert_true(shell("", "cp -r vcs-guests before"));
 	write_file(nvram, "second");
 	assert_non_null(strstr(run_job(JOB_SCAN)->scan.load_error, "has format version 2"));
 	assert_int_equal(ctx.job.scan.nr_files, 0);
