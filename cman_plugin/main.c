@@ -83,7 +83,7 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->witness = opts->witness;
 	if (opts->blob_len &&
 	    !cman_nodelist_blob_decode(&config->nodes, opts->blob, opts->blob_len))
-		return "the stored nodelist is corrupt; copy /etc/vcs from another node";
+		return "the stored nodelist is corrupt or too new; copy /etc/vcs from another node";
 	if (cman_nodelist_has_duplicate_addr(&config->nodes))
 		return "two links have the same address; use a unique address for each link";
 	return cman_config_check(config);

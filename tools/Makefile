@@ -36,7 +36,7 @@ flags := -std=gnu2x -Wall -Wextra -Wmissing-prototypes -Werror -D_GNU_SOURCE -MM
 ldlibs := -pthread -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(packages))
 endif
 
-programs := vcsctl vcs-fenced vcs-dlmd vcs-gfs2-guard vcs-pathd vcs-watchdogd \
+programs := vcsctl vcs-fenced vcs-dlmd vcs-gfs2-guard vcs-pathd vcs-upgrade vcs-watchdogd \
 	$(if $(has_corosync),vcs-corosyncd) $(if $(has_libvirt),vcs-guestd)
 samples := lone address
 headers := libvcs.h linux/vcs.h linux/vcs_userbridge.h

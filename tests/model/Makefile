@@ -78,7 +78,7 @@ listeners dlmd guestd: %: $(out)/%
 $(out)/listeners: $(call objects,tests/model/listeners/*.c)
 $(out)/dlmd: $(call objects,tests/model/dlmd/*.c) | $(out)/dlmd.so
 $(out)/guestd: $(call objects,tests/model/guestd/*.c \
-	$(patsubst %,tools/vcs-guestd/%.c,guest_list node reconcile)) | $(out)/guestd.so
+	$(patsubst %,tools/vcs-guestd/%.c,guest_list message node reconcile)) | $(out)/guestd.so
 $(out)/listeners $(out)/dlmd $(out)/guestd: $(cluster)
 	$(CC) $(options) -rdynamic -o $@ $^ -ldl
 

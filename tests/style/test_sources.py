@@ -19,7 +19,7 @@ from support import TOP
 pytestmark = pytest.mark.slow
 
 # Files that need no SPDX line: the licence texts, and formats without comments.
-WITHOUT_SPDX = re.compile(r'LICENSES/|.*\.(json|png|svg)$|patches/linux/.*\.patch$|'
+WITHOUT_SPDX = re.compile(r'LICENSES/|tests/stored/\d|.*\.(json|png|svg)$|patches/linux/.*\.patch$|'
                           r'debian/(changelog|copyright|source/format|.*\.doc-base)$')
 
 CONSUMER_FUNCTIONS_MAX = 12
@@ -78,7 +78,8 @@ def test_no_retired_terms(tree=TOP):
     replacements = {f'term{index}': term for index, term in enumerate(RETIRED_TERMS.values())}
     findings = []
     for name in tracked_files(tree, ':!LICENSES', ':!tests/kernels',
-                              ':!tests/style/test_sources.py'):
+                              ':!tests/style/test_sources.py', ':!tests/stored',
+                              ':!tools/vcs-upgrade/convert.c'):
         # The file name counts as line 0.
         text = f'{name}\n{read(tree, name)}'
         if name.startswith('patches/linux/') and 'diff --git' in text:

@@ -70,7 +70,7 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	if (len < 0)
 		return fail_join_on_file_error(node, -EIO, strerror(-len));
 	if (!nodelist_decode(config, file, len, node->grace_ms))
-		return fail_join_on_file_error(node, -EINVAL, "file is corrupt");
+		return fail_join_on_file_error(node, -EINVAL, "file is corrupt or too new");
 	if (cman_node_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
 		return fail_join_on_file_error(node, -EINVAL,
 					       "the local node ID is not in the nodelist");

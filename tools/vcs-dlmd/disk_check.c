@@ -387,7 +387,9 @@ static bool no_peer_can_write_marker(const char *ls_name, const struct answers *
 
 static int log_disk_read_error(const struct lockspace_disk *disk)
 {
-	log_kmsg_error("%s: cannot mount: cannot read the disk", disk->ls_name);
+	log_kmsg_error("%s: cannot mount: %s", disk->ls_name,
+		       errno == EPROTONOSUPPORT ? "the disk marker is from a newer version of VCS" :
+						  "cannot read the disk");
 	return -EIO;
 }
 

@@ -89,6 +89,8 @@ static const char *heartbeat_write(const struct heartbeat_disk *entry, struct di
 	/* During the read, the filesystem may have been unmounted and the disk reused. */
 	if (!heartbeat_disk_is_mounted(entry))
 		return NULL;
+	if (heartbeat_block_is_newer(&block))
+		return "the disk has heartbeats of a newer version of VCS";
 	if (!heartbeat_block_update(&block, local_nodeid, random))
 		return "the space before the superblock contains other data";
 	return disk->write(disk, &write, 1, sizeof(block)) ? NULL : "disk write failed";

@@ -13,6 +13,7 @@
 #include <syslog.h>
 #include "lib/bootstrap_record.h"
 #include "lib/log.h"
+#include "lib/state_version.h"
 #include "errors.h"
 #include "nodelist_check.h"
 
@@ -100,8 +101,13 @@ int nodelist_verify_and_save(const char *cluster, const char *ls_name)
 	struct kernel_nodelist nodelist = { 0 };
 	int err = query_nodelist(cluster, &nodelist);
 	struct bootstrap_node omitted;
+	const char *error = state_version_check(STATE_DIR);
 	enum bootstrap_result result;
 
+	if (error) {
+		log_kmsg_error("%s: cannot mount: %s", ls_name, error);
+		return -EPERM;
+	}
 	if (err == -EOPNOTSUPP)
 		return 0;
 	if (err) {

@@ -14,6 +14,7 @@
 #include "lib/fence_agent.h"
 #include "lib/fence_conf.h"
 #include "lib/file.h"
+#include "lib/state_version.h"
 #include "lib/virtual_host.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/fence/override.h"
@@ -551,8 +552,11 @@ static int verify_initial_nodelist(struct vcsctl *ctl, const struct join_request
 	struct bootstrap_nodes peers = parse_peers_option(join);
 	const char *self = strstr(join->options, "nodeid=");
 	const struct conf *conf = join->conf;
+	const char *error = state_version_check(STATE_DIR);
 	size_t nr_peers = peers.nr;
 
+	if (error)
+		return vcsctl_fail(VCSCTL_USAGE, "%s", error);
 	if (conf && conf->nr_nodes == 1)
 		return override_verify_single_node_join(ctl, conf->path, conf->nodes->nodeid);
 	if (!nr_peers)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "lib/daemon.h"
 #include "lib/record_dirs.h"
+#include "lib/state_version.h"
 #include "vcsctl/check/exchange.h"
 #include "vcsctl/config/join_check.h"
 #include "vcsctl/nodelist/store.h"
@@ -251,9 +252,13 @@ static void join_request_init_from_conf(const struct vcsctl *ctl, struct join_re
 static int up_load_conf_and_join(struct vcsctl *ctl, struct join_request *join, const char *name,
 				 bool foreground)
 {
+	const char *error = state_version_check(STATE_DIR);
 	const struct conf_node *self = NULL;
 	struct conf conf;
 	int ret;
+
+	if (error)
+		return vcsctl_fail(VCSCTL_USAGE, "%s", error);
 
 	conf_locate(&conf, name);
 	ret = conf_load(&conf) ?: conf_check_joinable(&conf);

@@ -232,8 +232,9 @@ int main(int argc, char **argv)
 		.size = sizeof(ops), .stop = on_stop, .start = on_start,
 		.finish = on_finish, .message = on_message, .ended = on_ended,
 	};
-	static const struct vcs_listener_options options = {
+	const struct vcs_listener_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER,
+		.storage_fence_ok = getenv("STORAGE_FENCE_OK"),
 	};
 	const struct vcs_change *before;
 	struct pollfd fds[2] = {
