@@ -18,6 +18,7 @@ clusters = lab
 [default]
 agent = /usr/sbin/fence_scsi
 type = storage
+trust_lio = 1
 option.devices = /dev/sda
 option.aptpl = 1
 [node 1]

@@ -74,6 +74,22 @@ static char *trim_whitespace(char *line)
 	return line;
 }
 
+/*
+ * If an agent cannot start a program, it quotes the whole command line. Keep only the name of the
+ * program, because the arguments may hold a password from a script, which cannot be recognized.
+ */
+static void drop_command_arguments(char *line)
+{
+	static const char *const phrases[] = { "Cannot run command ", "Unable to run " };
+
+	for (size_t i = 0; i < sizeof(phrases) / sizeof(*phrases); i++) {
+		char *command = strstr(line, phrases[i]);
+
+		if (command)
+			*strchrnul(command + strlen(phrases[i]), ' ') = '\0';
+	}
+}
+
 void agent_output_sanitize(struct agent_output *output, const struct device *device)
 {
 	char *rest = output->text, *to = output->text, *line;
@@ -90,6 +106,7 @@ void agent_output_sanitize(struct agent_output *output, const struct device *dev
 	while ((line = strsep(&rest, "\r\n"))) {
 		line = trim_whitespace(skip_timestamp(trim_whitespace(line)));
 		text_sanitize(line);
+		drop_command_arguments(line);
 		if (!*line || !strcmp(line, last))
 			continue;
 		i = strlen(line) + 1;

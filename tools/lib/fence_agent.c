@@ -9,11 +9,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <syslog.h>
@@ -31,6 +33,7 @@
  * of them is still using memory.
  */
 #define ABANDONED_MAX	16
+#define REPLY_MAX	(1 << 20)
 
 struct agent {
 	struct loop *loop;
@@ -40,8 +43,8 @@ struct agent {
 	pid_t pid;		/* PID of the subreaper */
 	bool timed_out;
 	bool killed;
-	bool background;
-	const struct device *device;
+	struct agent_call call;
+	int reply_fd;		/* a memfd for standard output, or -1 if that goes to @pipe */
 	/* The completion callback. agent_abandon() sets it to NULL. */
 	agent_done done;
 	void *arg;
@@ -68,11 +71,16 @@ static bool write_parameters(FILE *file, const struct device *device, const char
 
 	/* Disable buffering so that no copy of a secret remains in memory. */
 	setvbuf(file, NULL, _IONBF, 0);
-	ok = write_parameter(file, "action", action) &&
-	     write_parameter(file, "nodename", device->plug) &&
-	     write_parameter(file, "port", device->plug);
-	for (i = 0; i < device->nr_options && ok; i++)
-		ok = write_parameter(file, device->options[i].name, device->options[i].value);
+	ok = write_parameter(file, "action", action);
+	if (strcmp(action, "metadata")) {
+		if (device->plug && !device->plug_option)
+			ok = ok && write_parameter(file, "nodename", device->plug);
+		if (device->plug)
+			ok = ok && write_parameter(file, device->plug_option ?: "port", device->plug);
+		for (i = 0; i < device->nr_options && ok; i++)
+			ok = write_parameter(file, device->options[i].name,
+					     device->options[i].value);
+	}
 	return ok && !fflush(file) && !ferror(file);
 }
 
@@ -97,15 +105,41 @@ static int create_stdin_memfd(const struct device *device, const char *action)
 	return -1;
 }
 
+/* Returns a memfd that cannot grow beyond REPLY_MAX, or -1. */
+static int create_reply_memfd(void)
+{
+	int fd = memfd_create("fence-reply", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+
+	if (fd < 0 || (!ftruncate(fd, REPLY_MAX) && !fcntl(fd, F_ADD_SEALS, F_SEAL_GROW)))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/*
+ * The agents copy their errors to syslog, and some errors quote a command line with its password.
+ * The same errors reach our log through standard error, where they are redacted.
+ */
+static void hide_syslog_if_device_has_secrets(const struct device *device)
+{
+	bool has_secrets = false;
+
+	for (size_t i = 0; i < device->nr_options; i++)
+		has_secrets |= option_is_password(&device->options[i]) ||
+			       strstr(device->options[i].name, "script");
+	if (has_secrets && !unshare(CLONE_NEWNS) && !mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL))
+		mount("/dev/null", LOG_SOCKET, NULL, MS_BIND, NULL);
+}
+
 static void agent_exec_in_child(const struct agent *agent, int in, int out, pid_t daemon)
 {
-	const struct device *device = agent->device;
+	const struct device *device = agent->call.device;
 	static const struct subreaper subreaper = { .name = "fence-subreaper" };
 	char *const argv[] = { device->agent, NULL };
 	char reason[CONFIG_ERROR_MAX];
 
-	if (dup2(in, 0) != 0 || dup2(out, 1) != 1 || dup2(out, 2) != 2 ||
-	    chdir("/") || subreaper_fork(daemon, &subreaper)) {
+	if (dup2(in, 0) != 0 || dup2(agent->reply_fd >= 0 ? agent->reply_fd : out, 1) != 1 ||
+	    dup2(out, 2) != 2 || chdir("/") || subreaper_fork(daemon, &subreaper)) {
 		dprintf(2, "cannot run %s: %s\n", device->agent, strerror(errno));
 	} else if (!device_files_writable_only_by_root(device, reason, sizeof(reason))) {
 		dprintf(2, "refusing to run: %s\n", reason);
@@ -114,7 +148,12 @@ static void agent_exec_in_child(const struct agent *agent, int in, int out, pid_
 		 * Run the agent at high priority, because recovery waits for it. If the previous
 		 * agent failed, use normal priority: constant retries could starve corosync.
 		 */
-		setpriority(PRIO_PROCESS, 0, last_failed || agent->background ? 0 : PRIO_MIN);
+		setpriority(PRIO_PROCESS, 0, last_failed || agent->call.background ? 0 : PRIO_MIN);
+		if (agent->call.builtin) {
+			close_range(3, ~0U, 0);
+			_exit(agent->call.builtin(device));
+		}
+		hide_syslog_if_device_has_secrets(device);
 		execv(device->agent, argv);
 		dprintf(2, "cannot run %s: %s\n", device->agent, strerror(errno));
 	}
@@ -141,13 +180,20 @@ static void on_agent_output(struct watch *watch)
 
 static void agent_report_result(struct agent *agent, struct agent_result *result)
 {
+	off_t len = agent->reply_fd < 0 ? 0 : lseek(agent->reply_fd, 0, SEEK_CUR);
+	char *reply = len > 0 && len <= REPLY_MAX ? calloc(1, len + 1) : NULL;
+
+	if (len && (!reply || pread(agent->reply_fd, reply, len, 0) != len))
+		result->end = AGENT_NO_START;
+	result->reply = reply ?: "";
 	/* Exit code 2 is not a failure: "status" uses it to report that the node is off. */
-	if (!agent->background)
+	if (!agent->call.background)
 		last_failed = result->end != AGENT_EXITED || (result->code && result->code != 2);
-	agent_output_sanitize(&agent->output, agent->device);
+	agent_output_sanitize(&agent->output, agent->call.device);
 	agent_output_summarize(&agent->output, result->summary, sizeof(result->summary));
 	result->output = &agent->output;
 	agent->done(agent->arg, result);
+	free(reply);
 }
 
 static void agent_free(struct agent *agent)
@@ -155,6 +201,8 @@ static void agent_free(struct agent *agent)
 	watch_close(&agent->process);
 	watch_close(&agent->pipe);
 	watch_stop(&agent->timer);
+	if (agent->reply_fd >= 0)
+		close(agent->reply_fd);
 	explicit_bzero(&agent->output, sizeof(agent->output));
 	free(agent);
 }
@@ -241,12 +289,18 @@ static void agent_report_not_started(struct watch *watch)
 	agent_free(agent);
 }
 
-static int agent_spawn(struct agent *agent, const char *action)
+static int agent_spawn(struct agent *agent)
 {
+	const char *action = agent->call.action;
 	int out[2], in, pidfd;
 	pid_t daemon = getpid();
 
-	in = create_stdin_memfd(agent->device, action);
+	if (!strcmp(action, "metadata") || !strcmp(action, "list")) {
+		agent->reply_fd = create_reply_memfd();
+		if (agent->reply_fd < 0)
+			return -1;
+	}
+	in = create_stdin_memfd(agent->call.device, action);
 	if (in < 0)
 		return -1;
 	if (pipe2(out, O_CLOEXEC)) {
@@ -293,29 +347,8 @@ const char *agent_describe_result(const struct agent_result *result, char *buf, 
 	return buf;
 }
 
-const struct device *device_with_verbose_options(const struct device *device, struct device *copy)
-{
-	/* With verbose_level, fence_ipmilan distinguishes a wrong password from no reply. */
-	static const struct option_pair verbose_options[] = {
-		{ .name = (char *)"verbose", .value = (char *)"1" },
-		{ .name = (char *)"verbose_level", .value = (char *)"2" },
-	};
-	size_t i;
-
-	for (i = 0; i < device->nr_options; i++)
-		if (!strncmp(device->options[i].name, "verbose", 7))
-			return device;
-	if (device->nr_options + 2 > CONFIG_OPTIONS_MAX)
-		return device;
-	*copy = *device;
-	memcpy(&copy->options[copy->nr_options], verbose_options, sizeof(verbose_options));
-	copy->nr_options += 2;
-	return copy;
-}
-
-static struct agent *agent_create_and_start(struct loop *loop, const struct device *device,
-					    const char *action, uint64_t limit_ms, bool background,
-					    agent_done done, void *arg)
+struct agent *agent_start(struct loop *loop, const struct agent_call *call, agent_done done,
+			  void *arg)
 {
 	struct agent *agent = calloc(1, sizeof(*agent));
 	const char *reason;
@@ -323,56 +356,18 @@ static struct agent *agent_create_and_start(struct loop *loop, const struct devi
 	if (!agent)
 		err(1, "agent");
 	agent->loop = loop;
-	agent->background = background;
-	agent->device = device;
+	agent->call = *call;
+	agent->reply_fd = -1;
 	agent->done = done;
 	agent->arg = arg;
-	if (!agent_spawn(agent, action)) {
-		loop_start_timer(loop, &agent->timer, limit_ms, on_agent_timeout);
+	if (!agent_spawn(agent)) {
+		loop_start_timer(loop, &agent->timer, call->limit_ms, on_agent_timeout);
 		return agent;
 	}
 	reason = strerror(errno);
 	agent_output_append(&agent->output, reason, strlen(reason));
 	loop_start_timer(loop, &agent->timer, 0, agent_report_not_started);
 	return agent;
-}
-
-struct agent *agent_start(struct loop *loop, const struct device *device,
-			  const char *action, uint64_t limit_ms, agent_done done, void *arg)
-{
-	return agent_create_and_start(loop, device, action, limit_ms, false, done, arg);
-}
-
-struct agent *agent_start_background(struct loop *loop, const struct device *device,
-				     const char *action, agent_done done)
-{
-	return agent_create_and_start(loop, device, action, device->timeout * 1000ULL, true, done,
-				      NULL);
-}
-
-struct agent_call {
-	struct loop *loop;
-	struct agent_result result;
-};
-
-static void on_synchronous_agent_done(void *arg, const struct agent_result *result)
-{
-	struct agent_call *call = arg;
-
-	call->result = *result;
-	call->result.output = NULL;
-	loop_stop(call->loop);
-}
-
-struct agent_result agent_run(const struct device *device, const char *action)
-{
-	struct agent_call call = { .loop = loop_new() };
-
-	agent_start(call.loop, device, action, device->timeout * 1000ULL,
-		    on_synchronous_agent_done, &call);
-	loop_run(call.loop);
-	loop_free(call.loop);
-	return call.result;
 }
 
 void agent_kill(struct agent *agent)

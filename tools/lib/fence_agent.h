@@ -52,16 +52,12 @@ struct agent_result {
 	int code;		/* exit code or signal number */
 	char summary[AGENT_TEXT_MAX + 1];	/* the most relevant output lines */
 	const struct agent_output *output;	/* valid only in the agent_done callback */
+	/* Likewise. The unfiltered standard output of "metadata" and "list", and otherwise "". */
+	const char *reply;
 };
 
 /* Formats a result, for example "exit 1: Connection timed out". Returns @buf. */
 const char *agent_describe_result(const struct agent_result *result, char *buf, size_t len);
-/*
- * Prepares to rerun a failed agent in verbose mode, because most agents explain a failure only in
- * that mode. Returns @copy, filled in with @device plus the agent's verbose options. If @device
- * already has a verbose option, or has no room for more options, returns @device itself.
- */
-const struct device *device_with_verbose_options(const struct device *device, struct device *copy);
 
 struct agent;
 /*
@@ -70,17 +66,19 @@ struct agent;
  */
 typedef void (*agent_done)(void *arg, const struct agent_result *result);
 
-/* Starts an agent, which gets SIGTERM after @limit_ms, and SIGKILL AGENT_GRACE_MS later. */
-struct agent *agent_start(struct loop *loop, const struct device *device,
-			  const char *action, uint64_t limit_ms, agent_done done, void *arg);
-/*
- * Like agent_start(), but for actions other than fencing. The agent runs at normal priority, with
- * the device's timeout.
- */
-struct agent *agent_start_background(struct loop *loop, const struct device *device,
-				     const char *action, agent_done done);
-/* Runs an agent synchronously with the device's timeout. The result's @output is NULL. */
-struct agent_result agent_run(const struct device *device, const char *action);
+struct agent_call {
+	const struct device *device;	/* must outlive the agent */
+	const char *action;
+	/* The agent gets SIGTERM after this time, and SIGKILL AGENT_GRACE_MS later. */
+	uint64_t limit_ms;
+	bool background;		/* run at normal priority */
+	/* If set, runs in the agent's process in place of the agent, and returns the exit status. */
+	int (*builtin)(const struct device *device);
+};
+
+/* Starts one run of an agent. Only the executor, fence_run.c, knows what to run. */
+struct agent *agent_start(struct loop *loop, const struct agent_call *call, agent_done done,
+			  void *arg);
 /* Kills the agent immediately. The callback is still called from the event loop. */
 void agent_kill(struct agent *agent);
 /* Kills the agent and waits briefly for it to exit. The callback is not called. */
@@ -91,7 +89,7 @@ struct device_status {
 	const struct device *device;
 	bool ok;
 	const char *text;	/* "ok, the node is on", or an error message */
-	/* The agent's full output, in the same format as agent_output.text. */
+	/* The agent's full output after a failure, in the format of agent_output.text. */
 	const char *details;
 };
 

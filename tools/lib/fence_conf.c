@@ -140,18 +140,33 @@ uint64_t device_address_digest(const struct device *device)
 	return hash;
 }
 
+/* Returns true if two lists of plugs, either of which may be NULL, are equal or overlap. */
+static bool plugs_overlap(const char *a, const char *b)
+{
+	for (size_t len; a && b && *a; a += len + !!a[len]) {
+		a += strspn(a, " ");
+		len = strcspn(a, ",");
+		for (const char *at = b; at; at = strchr(at, ',')) {
+			at += strspn(at, ", ");
+			if (len && len == strcspn(at, ",") && !strncmp(a, at, len))
+				return true;
+		}
+	}
+	return !a && !b;
+}
+
 /*
- * Returns true if both devices control the same host, that is, if they have the same name, agent,
- * plug and options. Passwords are ignored.
+ * Returns true if both devices control the same host, that is, if they have the same name, agent
+ * and options, and a plug in common. Passwords are ignored.
  *
- * A device that has no plug and no "ip", "ipaddr" or "key" option never matches, because its plug
- * defaults to the node ID, which is unique.
+ * A device that has no plug and no "ip", "ipaddr" or "key" option never matches, because only the
+ * metadata of its agent can tell how it finds the node.
  */
 static bool devices_control_same_host(const struct device *a, const struct device *b)
 {
 	return (a->plug || device_get_option(a, "ip") || device_get_option(a, "ipaddr") ||
 		device_get_option(a, "key")) &&
-	       strings_equal(a->name, b->name) && strings_equal(a->plug, b->plug) &&
+	       strings_equal(a->name, b->name) && plugs_overlap(a->plug, b->plug) &&
 	       have_same_agent_and_options(a, b);
 }
 
@@ -198,6 +213,34 @@ bool config_is_witness(const struct config *config, const char *cluster, uint32_
 	return find_section_for_node(config, cluster, nodeid)->witness == 1;
 }
 
+static bool levels_name_device(const struct section *section, const char *name)
+{
+	for (size_t i = 0; i < section->nr_levels; i++) {
+		const char *at = section->levels[i].names;
+
+		for (size_t len; *at; at += len + !!at[len]) {
+			len = strcspn(at, " ,");
+			if (len == strlen(name) && !strncmp(at, name, len))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Marks the options that @device, of the node @section, has in common with other nodes. */
+static void mark_shared_options(struct device *device, const struct section *section,
+				const struct config *config)
+{
+	bool shared = !device->name || levels_name_device(&config->defaults, device->name);
+
+	for (size_t i = 0; !shared && i < config->nr_nodes; i++)
+		shared = config->nodes[i].nodeid != section->nodeid &&
+			 strings_equal(config->nodes[i].cluster, section->cluster) &&
+			 levels_name_device(&config->nodes[i], device->name);
+	for (size_t i = 0; i < device->nr_options; i++)
+		device->options[i].shared = shared && device->options[i].inherited;
+}
+
 struct target *config_build_target(const struct config *config, const char *cluster,
 				   uint32_t nodeid)
 {
@@ -207,6 +250,8 @@ struct target *config_build_target(const struct config *config, const char *clus
 	size_t i;
 
 	target = target_build(config, section, nodeid, &error);
+	for (i = 0; target && i < target->nr_devices; i++)
+		mark_shared_options(&target->devices[i], section, config);
 	for (i = 0; target && section->nodeid && i < config->nr_nodes; i++) {
 		const struct section *other = &config->nodes[i];
 
@@ -253,17 +298,18 @@ static void inherit_number(int *to, int from)
 		*to = from;
 }
 
-/* Copies action, timeout, verify and type from @from, where they are unset in @to. */
+/* Copies the settings that do not identify a host from @from, where they are unset in @to. */
 static void inherit_common_settings(struct device *to, const struct device *from)
 {
 	inherit_string(&to->action, from->action);
 	inherit_number(&to->timeout, from->timeout);
 	inherit_number(&to->verify, from->verify);
 	inherit_number(&to->storage, from->storage);
+	inherit_number(&to->trust_lio, from->trust_lio);
 }
 
 /* Copies all settings that are unset in @to. Returns false if there are too many options. */
-static bool inherit_all_settings(struct device *to, const struct device *from)
+static bool inherit_all_settings(struct device *to, const struct device *from, bool is_own)
 {
 	size_t i;
 
@@ -278,7 +324,7 @@ static bool inherit_all_settings(struct device *to, const struct device *from)
 		to->options[to->nr_options++] = (struct option_pair){
 			.name = xstrdup(from->options[i].name),
 			.value = xstrdup(from->options[i].value),
-			.secret = from->options[i].secret,
+			.secret = from->options[i].secret, .inherited = !is_own,
 		};
 	}
 	return true;
@@ -304,34 +350,9 @@ static struct device *add_device(struct target *target, unsigned int level, unsi
 	device = &devices[target->nr_devices++];
 	*device = (struct device){
 		.level = level, .line = line, .timeout = CONFIG_UNSET,
-		.verify = CONFIG_UNSET, .storage = CONFIG_UNSET,
+		.verify = CONFIG_UNSET, .storage = CONFIG_UNSET, .trust_lio = CONFIG_UNSET,
 	};
 	return device;
-}
-
-static const char *agent_basename(const struct device *device)
-{
-	return strrchr(device->agent, '/') + 1;
-}
-
-bool device_is_reboot_only(const struct device *device)
-{
-	return !strcmp(agent_basename(device), "fence_sbd");
-}
-
-/* Returns true if the agent is known to revoke storage access and leave the node powered on. */
-static bool is_storage_agent(const struct device *device)
-{
-	static const char *const names[] = {
-		"fence_scsi", "fence_mpath", "fence_brocade", "fence_cisco_mds",
-		"fence_ifmib", "fence_sanbox2",
-	};
-	size_t i;
-
-	for (i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (!strcmp(agent_basename(device), names[i]))
-			return true;
-	return false;
 }
 
 /* Returns @section's settings for device @name. A NULL @name selects the unnamed device. */
@@ -361,22 +382,6 @@ static bool node_lacks_required_plug(const struct device *device,
 	return false;
 }
 
-/* Validates a fence_sbd device. Sets the power_timeout option, if absent, to @device->timeout. */
-static bool sbd_check_and_set_timeout(struct device *device, struct build_error *error)
-{
-	char seconds[16];
-
-	if (strcmp(device->action, "reboot"))
-		return set_build_error(error, device->line,
-				       "fence_sbd requires action = reboot: it reports success for \"off\" even if the node has not read the message");
-	snprintf(seconds, sizeof(seconds), "%d", device->timeout);
-	if (!device_get_option(device, "power_timeout") && device->nr_options < CONFIG_OPTIONS_MAX)
-		device->options[device->nr_options++] = (struct option_pair){
-			.name = xstrdup("power_timeout"), .value = xstrdup(seconds),
-		};
-	return true;
-}
-
 static bool device_apply_defaults_and_check(struct device *device, const struct section *section,
 					    const struct config *config, uint32_t nodeid,
 					    struct build_error *error)
@@ -391,10 +396,8 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 	if (!device->agent)
 		return set_build_error(error, device->line, "[device %s] has no agent",
 				       device->name);
-	if (device->storage == CONFIG_UNSET && is_storage_agent(device))
-		return set_build_error(error, device->line,
-				       "%s does not power off the node: set type = storage",
-				       agent_basename(device));
+	device->has_timeout = device->timeout != CONFIG_UNSET;
+	device->has_plug = device->plug;
 	inherit_common_settings(device, &builtin);
 	/* Node ID 0 is the [default] section, which never has a plug, so do not require one. */
 	if (nodeid && node_lacks_required_plug(device, section, config))
@@ -403,7 +406,7 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 				       nodeid, device->name ?: "", device->name ? "." : "");
 	snprintf(plug, sizeof(plug), "%u", nodeid);
 	inherit_string(&device->plug, plug);
-	return !device_is_reboot_only(device) || sbd_check_and_set_timeout(device, error);
+	return true;
 }
 
 static bool add_named_device(struct target *target, unsigned int level,
@@ -417,10 +420,13 @@ static bool add_named_device(struct target *target, unsigned int level,
 	if (!shared)
 		return set_build_error(error, line,
 				       "level: a listed device has no [device NAME] section");
+	if (target->nr_devices == TARGET_DEVICES_MAX)
+		return set_build_error(error, line, "level: a node has more than %d devices",
+				       TARGET_DEVICES_MAX);
 	device = add_device(target, level, line);
 	device->name = xstrdup(name);
-	if ((node_settings && !inherit_all_settings(device, node_settings)) ||
-	    !inherit_all_settings(device, shared))
+	if ((node_settings && !inherit_all_settings(device, node_settings, true)) ||
+	    !inherit_all_settings(device, shared, false))
 		return set_build_error(error, line,
 				       "device %.31s has more than %d options, including those in its [device] section",
 				       name, CONFIG_OPTIONS_MAX);
@@ -433,8 +439,8 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 {
 	struct device *device = add_device(target, 1, section->line);
 
-	if (!inherit_all_settings(device, &section->own) ||
-	    !inherit_all_settings(device, &config->defaults.own))
+	if (!inherit_all_settings(device, &section->own, section->nodeid) ||
+	    !inherit_all_settings(device, &config->defaults.own, false))
 		return set_build_error(error, section->line,
 				       "more than %d options, including those in [default]",
 				       CONFIG_OPTIONS_MAX);
@@ -512,6 +518,7 @@ static bool target_validate(const struct target *target, const struct section *s
 			    struct build_error *error)
 {
 	const struct device *device;
+	uint64_t ms = 0;
 	size_t i;
 
 	for (i = 0; i < section->nr_devices; i++) {
@@ -522,13 +529,9 @@ static bool target_validate(const struct target *target, const struct section *s
 					       device->name);
 	}
 
-	for (i = 0; i < target->nr_devices; i++) {
-		device = &target->devices[i];
-		if (device->verify && device_is_reboot_only(device))
-			return set_build_error(error, device->line,
-					       "verify=1 cannot be used with fence_sbd, which reboots the node");
-	}
-	if (target_max_attempt_ms(target) > VCS_FENCE_TIMEOUT_MAX_MS)
+	for (i = 0; i < target->nr_devices; i++)
+		ms += target->devices[i].timeout * 1000ULL + 2 * AGENT_GRACE_MS;
+	if (ms > VCS_FENCE_TIMEOUT_MAX_MS)
 		return set_build_error(error, target->devices->line,
 				       "the device timeouts add up to more than one hour");
 	return true;
@@ -554,35 +557,6 @@ struct target *target_build(const struct config *config,
 		return target;
 	target_free(target);
 	return NULL;
-}
-
-bool target_level_is_storage(const struct target *target, size_t device)
-{
-	unsigned int level = target->devices[device].level;
-	size_t i;
-
-	for (i = 0; i < target->nr_devices; i++)
-		if (target->devices[i].level == level && !target->devices[i].storage)
-			return false;
-	return true;
-}
-
-const char *target_fence_action(const struct target *target, size_t i)
-{
-	return device_is_reboot_only(&target->devices[i]) ? "reboot" : "off";
-}
-
-uint64_t target_max_attempt_ms(const struct target *target)
-{
-	const struct device *device;
-	uint64_t ms = 0;
-	size_t i;
-
-	for (i = 0; i < target->nr_devices; i++) {
-		device = &target->devices[i];
-		ms += (device->timeout * 1000ULL + 2 * AGENT_GRACE_MS) * (device->verify ? 2 : 1);
-	}
-	return ms;
 }
 
 void device_free_contents(struct device *device)

@@ -12,6 +12,8 @@
 #include "node_label.h"
 
 #define CONFIG_OPTIONS_MAX	64
+#define CONFIG_SECTIONS_MAX	1024	/* of each kind; bounds the time to load the file */
+#define TARGET_DEVICES_MAX	64
 #define CONFIG_ERROR_MAX	INI_FILE_ERROR_MAX
 #define CONFIG_UNSET		(-1)	/* value of a numeric setting that is not set */
 
@@ -19,6 +21,8 @@ struct option_pair {
 	char *name;
 	char *value;
 	bool secret;		/* the value must not be logged */
+	bool inherited;		/* not from the node's own section */
+	bool shared;		/* other nodes inherit it as well */
 };
 
 /* A fence device and its agent. */
@@ -31,8 +35,13 @@ struct device {
 	char *plug;		/* outlet or VM name by which the agent finds the node */
 	char *action;		/* "off" or "reboot" */
 	int timeout;		/* time limit for one run of the agent, in seconds */
-	int verify;		/* if 1, confirm each fence with the agent's "status" action */
+	int verify;		/* if 1, an agent without metadata has the action "status" */
 	int storage;		/* 1 if the device revokes storage access, 0 if it cuts power */
+	int trust_lio;		/* 1 if a Linux SCSI target is known to be patched */
+	bool has_plug, has_timeout;	/* fence.conf sets these; otherwise they hold defaults */
+	/* The option that passes @plug to the agent. If NULL, "nodename" and "port" do. */
+	const char *plug_option;
+	uint64_t key, own_key;	/* the reservation keys of the node and of this host, or 0 */
 	size_t nr_options;
 	struct option_pair options[CONFIG_OPTIONS_MAX];
 };
@@ -93,6 +102,9 @@ struct target {
 	struct device *devices;	/* sorted by level */
 };
 
+/* Exists while vcs-fenced finds an error in fence.conf, and holds one line that describes it. */
+#define FENCE_CONF_ERROR_FILE	"/run/vcs/fence.conf.error"
+
 #define CONFIG_MSG_READABLE	"readable by other users, which exposes its passwords; chmod 600 it"
 #define CONFIG_MSG_DUPLICATE	"%s has the same fence device: give each node its own address or plug"
 #define CONFIG_MSG_WITNESS	"a cluster that fences with reservations cannot have a witness"
@@ -127,15 +139,6 @@ struct target *config_build_target(const struct config *config, const char *clus
 				   uint32_t nodeid);
 void target_free(struct target *target);
 /*
- * Returns the agent action that fences the node through @device: "off", or "reboot" if the agent
- * supports nothing else.
- *
- * The result is "off" even with action=reboot, because the caller runs "on" separately afterwards.
- * This way, redundant power supplies are all off at once, and recovery does not wait for the
- * power-on.
- */
-const char *target_fence_action(const struct target *target, size_t device);
-/*
  * Returns true if @option holds a password. The option "key" does not count, because it holds a
  * SCSI reservation key.
  */
@@ -148,12 +151,6 @@ uint64_t device_digest(const struct device *device);
 uint64_t device_address_digest(const struct device *device);
 /* Returns the value of the agent option @name, or NULL if it is not set. */
 const char *device_get_option(const struct device *device, const char *name);
-/* Returns true if the agent has no "on" action and reboots the node itself. */
-bool device_is_reboot_only(const struct device *device);
-/* Returns true if all devices in the fence level of @device have type=storage. */
-bool target_level_is_storage(const struct target *target, size_t device);
-/* Returns the maximum duration of one fence attempt that tries all levels. */
-uint64_t target_max_attempt_ms(const struct target *target);
 
 struct config *config_parse(FILE *file, const char *name, char *error);
 

@@ -51,6 +51,7 @@ static void device_init(struct device *device, int line)
 	device->timeout = CONFIG_UNSET;
 	device->verify = CONFIG_UNSET;
 	device->storage = CONFIG_UNSET;
+	device->trust_lio = CONFIG_UNSET;
 }
 
 static void section_init(struct section *section, int line)
@@ -155,7 +156,7 @@ static int add_agent_option(struct parser *p, struct device *device, const char 
 static int fail_unknown_key(struct parser *p, const char *key)
 {
 	const char *section_keys = "", *keys =
-		"agent, action, type, timeout, verify, option.NAME and secret.NAME";
+		"agent, action, type, timeout, verify, trust_lio, option.NAME and secret.NAME";
 
 	if (p->section)
 		section_keys = p->section->nodeid ?
@@ -186,6 +187,8 @@ static int parse_device_key(struct parser *p, struct device *device, const char 
 		return set_number(p, &device->timeout, key, value, 1, 3600);
 	if (!strcmp(key, "verify"))
 		return set_number(p, &device->verify, key, value, 0, 1);
+	if (!strcmp(key, "trust_lio"))
+		return set_number(p, &device->trust_lio, key, value, 0, 1);
 	if (!strcmp(key, "plug") && !shared)
 		return set_string(p, &device->plug, key, value);
 	return fail_unknown_key(p, key);
@@ -209,6 +212,8 @@ static int parse_per_node_device_key(struct parser *p, const char *key, const ch
 	if (!section->nodeid)
 		return parse_error(p, "\"%s\": settings for all nodes belong in [device NAME]",
 				   ini_file_safe_name(key));
+	if (!device && section->nr_devices == TARGET_DEVICES_MAX)
+		return parse_error(p, "a node has more than %d devices", TARGET_DEVICES_MAX);
 	if (!device) {
 		section->devices = array_append(section->devices, &section->nr_devices,
 						sizeof(*device));
@@ -225,6 +230,8 @@ static int add_level(struct parser *p, const char *value)
 
 	if (!value[strspn(value, " ,")])
 		return parse_error(p, "\"level\" has no value");
+	if (section->nr_levels == TARGET_DEVICES_MAX)
+		return parse_error(p, "more than %d levels", TARGET_DEVICES_MAX);
 	section->levels = array_append(section->levels, &section->nr_levels,
 				       sizeof(*section->levels));
 	section->levels[section->nr_levels - 1] = (struct level){
@@ -351,6 +358,9 @@ static int begin_section(struct ini_file *file, const char *name)
 			p->section->line = file->line;
 		return 0;
 	}
+	if (p->config->nr_nodes == CONFIG_SECTIONS_MAX ||
+	    p->config->nr_devices == CONFIG_SECTIONS_MAX)
+		return parse_error(p, "more than %d sections", CONFIG_SECTIONS_MAX);
 	if (!strncmp(name, "node ", 5))
 		return begin_node_section(p, name + 5);
 	if (!strncmp(name, "device ", 7))

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "file.h"
-#include "fence_agent.h"
 #include "fence_distrust.h"
+#include "fence_run.h"
 
 #define STATUS_OFF	"ok, the node is OFF"
 #define PARALLEL_MAX	8	/* maximum number of concurrent agents, to limit memory use */
@@ -27,10 +27,7 @@ struct query {
 	struct query_batch *batch;
 	const struct target *target;
 	const struct device *device;
-	/* A copy of @device with verbose options, for the agent's second run. */
-	struct device verbose;
 	enum query_state state;
-	bool is_off;		/* the "status" action reported "off" */
 	/* The message to report if the query succeeded, or NULL if it failed. */
 	const char *ok_text;
 	char failure[2 * AGENT_TEXT_MAX];
@@ -139,74 +136,49 @@ static void query_batch_advance(struct query_batch *batch)
 		loop_stop(batch->loop);
 }
 
-static void query_complete(struct query *q, const char *ok_text, const struct agent_result *result)
-{
-	q->state = QUERY_DONE;
-	q->ok_text = ok_text;
-	if (!ok_text) {
-		agent_describe_result(result, q->failure, sizeof(q->failure));
-		/* Keep the full output only if the summary omits something. */
-		if (strcmp(result->output->text, result->summary))
-			q->output = *result->output;
-	}
-	query_batch_advance(q->batch);
-}
-
-static bool agent_exited_with(const struct agent_result *result, int code)
-{
-	return result->end == AGENT_EXITED && result->code == code;
-}
-
-static void on_recheck_timer_expired(struct watch *timer)
+static void on_query_complete(struct watch *timer)
 {
 	struct query *q = (struct query *)timer;
 
 	watch_stop(timer);
-	query_complete(q, STATUS_OFF, NULL);
+	q->state = QUERY_DONE;
+	query_batch_advance(q->batch);
 }
 
-/*
- * Evaluates the agent's second run, which follows a nonzero exit code from "status". If "status"
- * failed, the second run shows whether the agent works at all. If "status" exited with 2 ("off"),
- * the second run uses the action "monitor" to rule out a broken agent: Python, for example, also
- * exits with 2 if it cannot read the script.
- */
-static void on_second_agent_run_done(void *arg, const struct agent_result *result)
+static void on_probe_step(void *arg, const struct fence_step *step)
 {
 	struct query *q = arg;
-	const char *ok_text = NULL;
+	const char *end = step->details;
 
-	if (q->is_off)
-		ok_text = agent_exited_with(result, 2) ? NULL : STATUS_OFF;
-	else if (agent_exited_with(result, 0))
-		ok_text = q->device->verify ? "ok, the node is on" :
-					      "ok, but the agent cannot report the power status";
-	if (q->is_off && ok_text && target_is_live_member(q->target))
-		loop_start_timer(q->batch->loop, &q->recheck_timer, POWER_LOSS_DETECT_MS,
-				 on_recheck_timer_expired);
-	else
-		query_complete(q, ok_text, result);
+	while (*end)
+		end += strlen(end) + 1;
+	memcpy(q->output.text, step->details, end + 1 - step->details);
 }
 
-static void on_status_run_done(void *arg, const struct agent_result *result)
+static void on_probe_done(void *arg, const struct fence_outcome *outcome)
 {
+	static const char *const texts[] = {
+		[POWER_ON] = "ok, the node is on",
+		[POWER_OFF] = STATUS_OFF,
+		[POWER_UNKNOWN] = "ok, but the agent cannot report the power status",
+	};
 	struct query *q = arg;
+	bool recheck = outcome->power == POWER_OFF && target_is_live_member(q->target);
 
-	if (agent_exited_with(result, 0)) {
-		query_complete(q, "ok, the node is on", result);
-		return;
-	}
-	q->is_off = agent_exited_with(result, 2);
-	agent_start(q->batch->loop, device_with_verbose_options(q->device, &q->verbose),
-		    q->device->verify && !q->is_off ? "status" : "monitor",
-		    q->device->timeout * 1000ULL, on_second_agent_run_done, q);
+	q->ok_text = outcome->result == VCS_FENCE_SUCCESS ? texts[outcome->power] : NULL;
+	strcpy(q->failure, outcome->failure);
+	loop_start_timer(q->batch->loop, &q->recheck_timer, recheck ? POWER_LOSS_DETECT_MS : 0,
+			 on_query_complete);
 }
 
 static void query_start(struct query *q)
 {
 	q->state = QUERY_RUNNING;
-	agent_start(q->batch->loop, q->device, "status",
-		    q->device->timeout * 1000ULL, on_status_run_done, q);
+	fence_run_start(q->batch->loop, &(struct fence_order){
+		.verb = FENCE_PROBE, .target = q->target,
+		.devices = DEVICE_BIT(q->device - q->target->devices),
+		.finished = on_probe_step, .done = on_probe_done, .arg = q,
+	});
 }
 
 static void enqueue_queries_for_target(struct query_batch *batch, const struct target *target)

@@ -23,6 +23,9 @@
 #define UNIT_ATTENTIONS_MAX	8
 /* Sense data with this response code or a higher one is in descriptor format (SPC-4 4.5.1). */
 #define SENSE_DESCRIPTOR	0x72
+/* Appliances based on LIO change the vendor name, but many keep LIO's IEEE company ID. */
+#define LIO_VENDOR		"LIO-ORG"
+#define LIO_WWID_PREFIX		"naa.6001405"
 
 static int sense_key(const uint8_t *sense)
 {
@@ -40,6 +43,15 @@ static int sense_to_errno(const uint8_t *sense)
 	if (sense_key(sense) != ILLEGAL_REQUEST || asc == ASC_LU_NOT_SUPPORTED)
 		return -EIO;
 	return asc == ASC_NO_RESOURCES ? -ENOSPC : -EOPNOTSUPP;
+}
+
+bool scsi_disk_is_lio(const char *name, const char *wwid)
+{
+	char vendor[sizeof(LIO_VENDOR)];
+
+	file_read_line(vendor, sizeof(vendor), "/sys/block/%s/device/vendor", name);
+	return !strcmp(vendor, LIO_VENDOR) ||
+	       !strncmp(wwid, LIO_WWID_PREFIX, strlen(LIO_WWID_PREFIX));
 }
 
 int scsi_pr_open(const char *name)

@@ -3,6 +3,7 @@
 #ifndef LIB_SCSI_PR_H
 #define LIB_SCSI_PR_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define SCSI_PR_READ_KEYS		0x00
@@ -13,6 +14,7 @@
 #define SCSI_PR_RESERVE			0x01
 #define SCSI_PR_PREEMPT_AND_ABORT	0x05
 
+#define SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS	0x05
 #define SCSI_PR_WRITE_EXCLUSIVE_ALL	0x07
 #define SCSI_PR_APTPL			0x01	/* Activate Persist Through Power Loss */
 
@@ -22,6 +24,8 @@ struct scsi_pr_out {
 	uint64_t key, action_key;
 };
 
+/* Returns true if the disk @name, with the ID @wwid, is served by the Linux SCSI target. */
+bool scsi_disk_is_lio(const char *name, const char *wwid);
 /* Open the disk @name, such as "sdb". Returns -1 on failure or if its state is not "running". */
 int scsi_pr_open(const char *name);
 /*

@@ -5,44 +5,130 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <syslog.h>
+#include <unistd.h>
+#include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/record_dirs.h"
 #include "fenced.h"
 
-/* Logs the errors in @section now, so that they can be fixed before a node has to be fenced. */
-static void log_config_errors(const struct fenced *f, const struct section *section, char *last)
-{
-	struct target *target = config_build_target(f->config, section->cluster, section->nodeid);
-	char reason[CONFIG_ERROR_MAX];
-	size_t i;
+/* After an error, check again, because installing an agent does not change fence.conf. */
+#define RECHECK_MS	60000
 
-	if (target && target->duplicate_nodeid)
-		log_text(LOG_ERR, "node %u cannot be fenced: " CONFIG_MSG_DUPLICATE,
-			 target->nodeid, format_node_section(target->duplicate_nodeid, NULL).text);
-	for (i = 0; target && i < target->nr_devices; i++) {
-		if (device_files_writable_only_by_root(&target->devices[i], reason,
-						       sizeof(reason)) ||
-		    !strcmp(reason, last))
-			continue;
-		log_text(LOG_ERR, "%s will not be run: %s", target->devices[i].agent, reason);
-		strcpy(last, reason);
+/* The check that finds errors before a node has to be fenced. It also stores the metadata. */
+static struct {
+	struct fenced *fenced;
+	struct stat file;	/* fence.conf when the check began */
+	uint64_t began_ms;
+	struct config *config;	/* NULL unless the check is running */
+	size_t next;		/* index of the next [node] section; [default] comes last */
+	struct target *target;
+	struct fence_run *run;
+	char error[CONFIG_ERROR_MAX], logged[CONFIG_ERROR_MAX];
+} check;
+
+static void note_node_error(const char *device, const char *text)
+{
+	char node[32] = "[default]";
+
+	if (check.target->nodeid)
+		snprintf(node, sizeof(node), "[node %u]", check.target->nodeid);
+	if (!*check.error)
+		snprintf(check.error, sizeof(check.error), "%.100s: %s: %s%s%s", check.fenced->path,
+			 node, device ?: "", device ? ": " : "", text);
+}
+
+static void on_validation_step(void *, const struct fence_step *step)
+{
+	note_node_error(step->device->name, step->text);
+}
+
+static void check_finish(void)
+{
+	config_free(check.config);
+	check.config = NULL;
+	if (*check.error && strcmp(check.error, check.logged))
+		log_text(LOG_ERR, "%s", check.error);
+	strcpy(check.logged, check.error);
+	unlink(FENCE_CONF_ERROR_FILE);
+	if (!*check.error)
+		return;
+	mkdir(RUN_DIR, 0755);
+	if (!file_write_synced(FENCE_CONF_ERROR_FILE, 0644, check.error, strlen(check.error)))
+		log_text(LOG_ERR, "cannot create " FENCE_CONF_ERROR_FILE ": %m");
+}
+
+static void check_next_section(void *, const struct fence_outcome *)
+{
+	const struct config *config = check.config;
+	char text[CONFIG_ERROR_MAX / 2];
+
+	check.run = NULL;
+	target_free(check.target);
+	check.target = NULL;
+	while (!check.target && check.next < config->nr_nodes) {
+		const struct section *section = &config->nodes[check.next++];
+
+		check.target = config_build_target(config, section->cluster, section->nodeid);
 	}
-	target_free(target);
+	/* Next to node sections, [default] alone need not be complete. */
+	if (!config->nr_nodes && !check.next++)
+		check.target = config_build_target(config, NULL, 0);
+	if (!check.target) {
+		check_finish();
+		return;
+	}
+	if (check.target->duplicate_nodeid) {
+		snprintf(text, sizeof(text), CONFIG_MSG_DUPLICATE,
+			 format_node_section(check.target->duplicate_nodeid, NULL).text);
+		note_node_error(NULL, text);
+	}
+	check.run = fence_run_start(check.fenced->loop, &(struct fence_order){
+		.verb = FENCE_VALIDATE, .target = check.target, .devices = ALL_DEVICES,
+		.background = true, .finished = on_validation_step, .done = check_next_section,
+	});
+}
+
+void config_check_poll(struct fenced *f)
+{
+	struct stat file = { 0 };
+
+	stat(f->path, &file);
+	if (check.config ||
+	    (check.fenced && file.st_ino == check.file.st_ino &&
+	     !memcmp(&file.st_ctim, &check.file.st_ctim, sizeof(file.st_ctim)) &&
+	     (!*check.error || now_ms() - check.began_ms < RECHECK_MS)))
+		return;
+	check.fenced = f;
+	check.file = file;
+	check.began_ms = now_ms();
+	check.next = 0;
+	check.config = config_load(f->path, check.error);
+	if (!check.config) {
+		check_finish();
+		return;
+	}
+	*check.error = '\0';
+	check_next_section(NULL, NULL);
+}
+
+void config_check_stop(void)
+{
+	if (check.run)
+		fence_run_abort(check.run);
+	target_free(check.target);
+	config_free(check.config);
+	unlink(FENCE_CONF_ERROR_FILE);
 }
 
 void fenced_log_config_warnings(const struct fenced *f)
 {
-	char last[CONFIG_ERROR_MAX] = "";	/* last reason logged, to suppress repeats */
-	size_t i;
-
 	if (f->config->readable_by_others)
 		log_text(LOG_WARNING, "%s: " CONFIG_MSG_READABLE, f->path);
 	if (f->config->cycle_ignored)
 		log_text(LOG_WARNING, "%s: " CONFIG_MSG_CYCLE, f->path);
-	for (i = 0; i < f->config->nr_nodes; i++)
-		log_config_errors(f, &f->config->nodes[i], last);
-	log_config_errors(f, &f->config->defaults, last);
 }
 
 bool fenced_load_config(struct fenced *f)

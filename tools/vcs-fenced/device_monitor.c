@@ -16,6 +16,7 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <syslog.h>
 #include "lib/clock.h"
 #include "lib/declared_off.h"
@@ -23,6 +24,7 @@
 #include "lib/log.h"
 #include "lib/packet.h"
 #include "lib/fence_distrust.h"
+#include "lib/fence_record.h"
 #include "fenced.h"
 
 #define TICK_MS		1000
@@ -50,11 +52,13 @@ static struct {
 	struct member *members;	/* all members except the local node */
 	size_t nr_members;
 	uint64_t last_check_ms;
+	struct timespec records_changed;	/* when the published test records were written */
+	bool member_joined;	/* the new member may lack the test records */
 	/* The fields below describe the running device check, and are valid if @target is set. */
 	struct member member;
 	struct target *target;
 	const struct device *device;
-	struct agent *agent;
+	struct fence_run *run;
 	struct watch timer;
 	struct watch packets;
 } monitor;
@@ -134,9 +138,12 @@ static void refresh_member_list(void)
 
 static void start_next_device_check(void);
 
-static void start_agent_on_device(const char *action, agent_done done)
+static void probe_device(void (*done)(void *arg, const struct fence_outcome *outcome))
 {
-	monitor.agent = agent_start_background(monitor.fenced->loop, monitor.device, action, done);
+	monitor.run = fence_run_start(monitor.fenced->loop, &(struct fence_order){
+		.verb = FENCE_PROBE, .target = monitor.target, .background = true,
+		.devices = DEVICE_BIT(monitor.device - monitor.target->devices), .done = done,
+	});
 }
 
 static void log_device_message(int priority, const char *text)
@@ -146,15 +153,14 @@ static void log_device_message(int priority, const char *text)
 		 monitor.device->plug, text);
 }
 
-static void on_second_power_status(void *arg, const struct agent_result *result)
+static void on_second_power_status(void *, const struct fence_outcome *outcome)
 {
-	(void)arg;
-	monitor.agent = NULL;
+	monitor.run = NULL;
 	/*
 	 * If the device now reports "on", trust it again: the node may have booted only after the
 	 * first query.
 	 */
-	if (fence_result_from_status(result) == VCS_FENCE_FAILED) {
+	if (outcome->power == POWER_ON) {
 		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
 	} else {
 		distrust_publish_for_node(monitor.fenced, monitor.member.cluster,
@@ -178,7 +184,7 @@ static void on_packet_from_member(struct watch *watch)
 	distrust_add(monitor.member.cluster, monitor.member.nodeid, monitor.device,
 		     monitor.member.incarnation);
 	stop_packet_capture();
-	start_agent_on_device("status", on_second_power_status);
+	probe_device(on_second_power_status);
 }
 
 static void on_packet_capture_timeout(struct watch *watch)
@@ -207,22 +213,6 @@ static void start_packet_capture(struct watch *timer)
 }
 
 /*
- * Handles the result of the agent's "monitor" action, which runs after "status" has exited with 2
- * ("off"). If "monitor" also exits with 2, this agent uses exit code 2 for errors, so the "off"
- * status is ignored.
- */
-static void on_agent_monitor_result(void *arg, const struct agent_result *result)
-{
-	(void)arg;
-	monitor.agent = NULL;
-	if (fence_result_from_status(result) == VCS_FENCE_SUCCESS)
-		start_next_device_check();
-	else
-		loop_start_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS,
-				 start_packet_capture);
-}
-
-/*
  * Returns true if @device should be queried. Storage fence devices are skipped, because they
  * correctly report "off" until the node is unfenced. Distrusted devices are skipped too: an "on"
  * reply could come from the wrong machine, and would prove nothing.
@@ -232,12 +222,12 @@ static bool device_needs_status_query(const struct member *member, const struct 
 	return !device->storage && !distrust_lookup(member->cluster, member->nodeid, device);
 }
 
-static void on_first_power_status(void *arg, const struct agent_result *result)
+static void on_first_power_status(void *, const struct fence_outcome *outcome)
 {
-	(void)arg;
-	monitor.agent = NULL;
-	if (fence_result_from_status(result) == VCS_FENCE_SUCCESS)
-		start_agent_on_device("monitor", on_agent_monitor_result);
+	monitor.run = NULL;
+	if (outcome->power == POWER_OFF)
+		loop_start_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS,
+				 start_packet_capture);
 	else
 		start_next_device_check();
 }
@@ -249,7 +239,7 @@ static void start_next_device_check(void)
 	monitor.device = monitor.device ? monitor.device + 1 : monitor.target->devices;
 	for (; monitor.device < end; monitor.device++) {
 		if (device_needs_status_query(&monitor.member, monitor.device)) {
-			start_agent_on_device("status", on_first_power_status);
+			probe_device(on_first_power_status);
 			return;
 		}
 	}
@@ -273,6 +263,7 @@ static void clear_declared_off_if_alive(const struct member *member)
 static void start_member_device_checks(struct member *member)
 {
 	clear_declared_off_if_alive(member);
+	monitor.member_joined |= !member->checked_ms;
 	monitor.last_check_ms = now_ms();
 	member->checked_ms = monitor.last_check_ms;
 	monitor.target = fenced_load_target(monitor.fenced, member->cluster, member->nodeid);
@@ -293,6 +284,19 @@ static struct member *least_recently_checked_member(void)
 	return best;
 }
 
+static void publish_test_records_if_needed(void)
+{
+	struct stat dir;
+
+	if (stat(FENCE_RECORD_DIR, &dir) ||
+	    (!monitor.member_joined &&
+	     !memcmp(&dir.st_mtim, &monitor.records_changed, sizeof(dir.st_mtim))))
+		return;
+	monitor.member_joined = false;
+	monitor.records_changed = dir.st_mtim;
+	test_records_publish(monitor.fenced);
+}
+
 static void on_device_monitor_tick(struct watch *tick)
 {
 	bool interval_elapsed = now_ms() - monitor.last_check_ms >= INTERVAL_MS;
@@ -302,12 +306,14 @@ static void on_device_monitor_tick(struct watch *tick)
 
 	loop_start_timer(monitor.fenced->loop, tick, TICK_MS, on_device_monitor_tick);
 	distrust_share_poll(monitor.fenced);
+	config_check_poll(monitor.fenced);
 	/*
 	 * Do not query a fence device during another check or a fence: some devices accept only one
 	 * session.
 	 */
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
+	publish_test_records_if_needed();
 	generations = sum_view_generations();
 	nr_listed = count_sysfs_nodes();
 	if (generations != monitor.generations || nr_listed != monitor.nr_listed ||
@@ -334,8 +340,9 @@ void device_monitor_start(struct fenced *fenced)
 
 void device_monitor_stop(void)
 {
-	if (monitor.agent)
-		agent_abort(monitor.agent);
+	if (monitor.run)
+		fence_run_abort(monitor.run);
+	config_check_stop();
 	stop_packet_capture();
 	distrust_share_stop();
 	watch_stop(&monitor.tick);

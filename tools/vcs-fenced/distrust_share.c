@@ -14,6 +14,9 @@
  * When a device passes a fence test, the testing host marks the record as cleared. If another host
  * still publishes the record, the testing host joins a group with the same name plus
  * CLEARED_SUFFIX. Hosts that were down during the test thus learn that the device is trusted again.
+ *
+ * The record of a passed fence test travels the same way. The node that ran the test publishes it
+ * at once, and again whenever a node joins.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -26,6 +29,7 @@
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "lib/fence_distrust.h"
+#include "lib/fence_record.h"
 #include "fenced.h"
 
 #define CLEARED_SUFFIX	":cleared"
@@ -56,7 +60,7 @@ static void log_join_error(struct announcement *announcement, const struct vcs_e
 {
 	if (!announcement->error_logged)
 		log_text(LOG_ERR,
-			 "%s: cannot report a distrusted fence device to the other nodes: %s",
+			 "%s: cannot tell the other nodes about a fence device: %s",
 			 announcement->cluster, e->text);
 	announcement->error_logged = true;
 }
@@ -129,7 +133,7 @@ static void join_group(struct announcement *announcement)
 	dispatch_listener_events(&announcement->watch);
 }
 
-static void announce_distrust(struct loop *loop, const char *cluster, const char *name)
+static void announce(struct loop *loop, const char *cluster, const char *name)
 {
 	struct announcement *announcement;
 
@@ -140,7 +144,7 @@ static void announce_distrust(struct loop *loop, const char *cluster, const char
 		announcement = calloc(1, sizeof(*announcement));
 		if (!announcement) {
 			log_text(LOG_ERR,
-				 "%s: cannot report a distrusted fence device to the other nodes: %m",
+				 "%s: cannot tell the other nodes about a fence device: %m",
 				 cluster);
 			return;
 		}
@@ -184,7 +188,7 @@ static void publish_distrust_record(struct fenced *f, const char *cluster, uint3
 		return;
 	snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s%s", nodeid,
 		 device_address_digest(device), incarnation, cleared ? CLEARED_SUFFIX : "");
-	announce_distrust(f->loop, cluster, name);
+	announce(f->loop, cluster, name);
 }
 
 void distrust_publish_for_node(struct fenced *f, const char *cluster, uint32_t nodeid)
@@ -299,6 +303,68 @@ static void import_distrust_from_peer(const struct vcs_message *member, void *ar
 	target_free(target);
 }
 
+static bool node_has_device(const struct exchange *exchange, uint32_t nodeid, uint64_t digest)
+{
+	struct target *target = fenced_load_target(exchange->fenced, exchange->cluster, nodeid);
+	bool found = false;
+
+	for (size_t i = 0; target && i < target->nr_devices; i++)
+		found |= device_digest(&target->devices[i]) == digest;
+	target_free(target);
+	return found;
+}
+
+static void publish_test_record(void *arg, uint32_t nodeid, uint64_t digest, time_t when)
+{
+	const struct exchange *exchange = arg;
+	char name[VCS_LISTENER_NAME_MAX + 1];
+
+	snprintf(name, sizeof(name), FENCE_RECORD_GROUP_PREFIX "%u:%016" PRIx64 ":%" PRIx64, nodeid,
+		 digest, (uint64_t)when);
+	if (node_has_device(exchange, nodeid, digest))
+		announce(exchange->fenced->loop, exchange->cluster, name);
+}
+
+void test_records_publish(struct fenced *f)
+{
+	struct exchange exchange = { .fenced = f };
+	glob_t clusters;
+
+	if (glob("/sys/cluster/*", GLOB_NOSORT, NULL, &clusters))
+		return;
+	for (size_t i = 0; i < clusters.gl_pathc; i++) {
+		exchange.cluster = strrchr(clusters.gl_pathv[i], '/') + 1;
+		if (!local_node_is_witness(f, exchange.cluster))
+			fence_record_walk_own(exchange.cluster, publish_test_record, &exchange);
+	}
+	globfree(&clusters);
+}
+
+static void import_test_record(const struct vcs_message *member, void *arg)
+{
+	uint32_t sender = vcs_message_u32(member, VCS_A_NODEID), nodeid;
+	const struct exchange *exchange = arg;
+	uint64_t digest, when;
+
+	if (sscanf(vcs_message_string(member, VCS_A_LISTENER),
+		   FENCE_RECORD_GROUP_PREFIX "%u:%" SCNx64 ":%" SCNx64, &nodeid, &digest,
+		   &when) == 3 &&
+	    (time_t)when > passed_test_timestamp(exchange->cluster, nodeid, digest) &&
+	    node_has_device(exchange, nodeid, digest) &&
+	    !fence_record_write(exchange->cluster, nodeid, digest, when, sender))
+		log_text(LOG_WARNING, "cannot record a fence test in " FENCE_RECORD_DIR ": %m");
+}
+
+static void import_record_from_peer(const struct vcs_message *member, void *arg)
+{
+	const struct exchange *exchange = arg;
+
+	import_distrust_from_peer(member, arg);
+	/* Writing to the disk could delay a fence. */
+	if (!exchange->fenced->nr_fence_ops)
+		import_test_record(member, arg);
+}
+
 /*
  * While @fence is pending, keeps publishing which fence devices of its target are distrusted. Any
  * member may become the fence actor, and must then not use those devices.
@@ -331,7 +397,7 @@ void distrust_sync_with_peers(struct fenced *f, const char *cluster)
 {
 	struct exchange exchange = { .fenced = f, .cluster = cluster };
 
-	dump_cluster_objects(&exchange, VCS_CMD_GET_GROUP, import_distrust_from_peer);
+	dump_cluster_objects(&exchange, VCS_CMD_GET_GROUP, import_record_from_peer);
 	dump_cluster_objects(&exchange, VCS_CMD_GET_FENCE, publish_distrust_if_fence_pending);
 }
 

@@ -4,7 +4,7 @@
 #define FENCED_H
 
 #include <libvcs.h>
-#include "lib/fence_agent.h"
+#include "lib/fence_run.h"
 
 struct job;
 
@@ -35,13 +35,6 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 void job_request_cancel(struct job *job);
 /* Kills the agent and frees the job without calling any callback. */
 void job_abort(struct job *job);
-
-/*
- * Map an agent's exit code to a fence result. A fence action succeeds with exit code 0. "status"
- * counts as a success if it exits with 2 (off).
- */
-enum vcs_fence_result fence_result_from_action(const struct agent_result *result);
-enum vcs_fence_result fence_result_from_status(const struct agent_result *result);
 
 struct fence_op {
 	struct fenced *fenced;
@@ -94,6 +87,12 @@ bool fenced_load_config(struct fenced *f);
 void fenced_reload(struct fenced *f);
 /* Logs the non-fatal problems of the configuration. */
 void fenced_log_config_warnings(const struct fenced *f);
+/*
+ * Call every second. Whenever fence.conf has changed, checks it against the metadata of its agents,
+ * and leaves the first error in FENCE_CONF_ERROR_FILE.
+ */
+void config_check_poll(struct fenced *f);
+void config_check_stop(void);
 /* Rereads fence.conf. Returns the node's fence configuration, which the caller frees, or NULL. */
 struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid);
 /* Returns the number in /sys/cluster/@cluster/@attr, or 0 if the file cannot be read. */
@@ -119,6 +118,8 @@ void distrust_sync_with_peers(struct fenced *f, const char *cluster);
  * distrust record whose publication period has ended.
  */
 void distrust_share_poll(struct fenced *f);
+/* Publishes the records of the fence tests that this node has passed. */
+void test_records_publish(struct fenced *f);
 void distrust_share_stop(void);
 
 void device_monitor_start(struct fenced *f);

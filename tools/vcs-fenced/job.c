@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Executes one fence request. Each attempt tries the node's fence levels in order. A level succeeds
- * when all its devices have completed their action and, with verify=1, confirmed the result. An
- * agent is killed only when its own timeout expires or the request is cancelled.
+ * Executes one fence request: the fence delay, the attempts, and the power-on afterwards. The
+ * devices and levels are run by lib/fence_run.c.
  *
  * In a fence race the kernel gives one of the two nodes a fence delay. That node first queries the
  * power status, and skips the delay if its peer is already off. The fence action still runs in that
@@ -15,7 +14,6 @@
 #include <syslog.h>
 #include "lib/clock.h"
 #include "lib/log.h"
-#include "lib/fence_distrust.h"
 #include "fenced.h"
 
 /* Time reserved for reporting the result to the kernel. */
@@ -25,16 +23,11 @@ struct job {
 	struct loop *loop;
 	struct vcs_fence_request req;
 	struct target *target;
-	size_t cur;		/* index of the current device */
-	/* For a retry, a copy of the current device with verbose agent output enabled. */
-	struct device verbose;
-	struct agent *agent;
+	struct fence_run *run;
 	struct watch timer;
 	uint64_t start_ms;	/* start of this attempt, from now_ms() */
 	uint64_t deadline;	/* no attempt may run past this time */
 	int attempts;
-	bool maybe_off;		/* this attempt may have switched off a power supply */
-	bool reported_off;	/* a device reported "off" during the fence delay */
 	bool timed_out;		/* an agent timed out */
 	bool cancelled;
 	enum vcs_fence_result last_result;	/* result of the last attempt */
@@ -42,27 +35,6 @@ struct job {
 	const struct job_ops *ops;
 	void *arg;
 };
-
-enum vcs_fence_result fence_result_from_action(const struct agent_result *result)
-{
-	if (result->end != AGENT_EXITED)
-		return VCS_FENCE_UNKNOWN;
-	return result->code ? VCS_FENCE_FAILED : VCS_FENCE_SUCCESS;
-}
-
-enum vcs_fence_result fence_result_from_status(const struct agent_result *result)
-{
-	if (result->end != AGENT_EXITED)
-		return VCS_FENCE_UNKNOWN;
-	switch (result->code) {
-	case 2:
-		return VCS_FENCE_SUCCESS;
-	case 0:
-		return VCS_FENCE_FAILED;
-	default:
-		return VCS_FENCE_UNKNOWN;
-	}
-}
 
 uint32_t job_timeout_ms(const struct target *target)
 {
@@ -94,14 +66,9 @@ static void job_finish(struct job *job, enum vcs_fence_result result)
 	job_destroy(job);
 }
 
-/* Logs the agent's full output, unless the output is the same as the one-line summary. */
-static void job_log_agent_output(const struct job *job, const struct agent_result *run_result)
+static void job_log_agent_output(const struct job *job, const struct fence_step *step)
 {
-	const char *line = run_result->output->text;
-
-	if (!*line || !strcmp(line, run_result->summary))
-		return;
-	for (; *line; line += strlen(line) + 1)
+	for (const char *line = step->details; !step->ok && *line; line += strlen(line) + 1)
 		log_text(LOG_INFO, "%s: node %u: agent output: %s",
 			 job->req.cluster, job->req.nodeid, line);
 }
@@ -125,264 +92,115 @@ static void job_append_result_text(struct job *job, const char *text)
 	job->text[at + len] = '\0';
 }
 
-/* Logs an agent's result, and adds the result to the description of this attempt. */
-static void job_record_result(struct job *job, enum vcs_fence_result result,
-			      const char *what, const struct agent_result *run_result)
+/* Logs a step, and adds it to the description of this attempt. */
+static void on_fence_step(void *arg, const struct fence_step *step)
 {
-	const struct device *device = &job->target->devices[job->cur];
-	char buf[2 * AGENT_TEXT_MAX];
-	char description[AGENT_TEXT_MAX + 1];
+	const char *name = step->device->name;
+	char text[3 * AGENT_TEXT_MAX];
+	struct job *job = arg;
 
-	snprintf(buf, sizeof(buf), "%s%s%s%s %s",
-		 job->cancelled ? "cancelled: " : "", device->name ?: "",
-		 device->name ? ": " : "", what,
-		 agent_describe_result(run_result, description, sizeof(description)));
-	job_append_result_text(job, buf);
-	log_text(result == VCS_FENCE_SUCCESS ? LOG_NOTICE : LOG_WARNING,
-		 "%s: node %u: attempt %d: %s", job->req.cluster,
-		 job->req.nodeid, job->attempts, buf);
-	if (result != VCS_FENCE_SUCCESS)
-		job_log_agent_output(job, run_result);
+	snprintf(text, sizeof(text), "%s%s%s%s%s%s", job->cancelled ? "cancelled: " : "",
+		 name ?: "", name ? ": " : "", step->what, *step->what ? " " : "", step->text);
+	job_append_result_text(job, text);
+	log_text(step->ok ? LOG_NOTICE : LOG_WARNING, "%s: node %u: attempt %d: %s",
+		 job->req.cluster, job->req.nodeid, job->attempts, text);
+	job_log_agent_output(job, step);
 }
 
-static void job_start_agent_with_timeout(struct job *job, const char *action, uint64_t limit_ms,
-					 agent_done done)
+static void job_start_run(struct job *job, struct fence_order order)
 {
-	const struct device *device = &job->target->devices[job->cur];
-
-	if (limit_ms > device->timeout * 1000ULL)
-		limit_ms = device->timeout * 1000ULL;
-	if (job->attempts > 1)
-		device = device_with_verbose_options(device, &job->verbose);
-	job->agent = agent_start(job->loop, device, action, limit_ms, done, job);
+	order.target = job->target;
+	order.cluster = job->req.cluster;
+	order.arg = job;
+	job->run = fence_run_start(job->loop, &order);
 }
 
-static void job_start_agent(struct job *job, const char *action, agent_done done)
+/* Returns the devices in the levels that can satisfy the request. */
+static uint64_t job_usable_devices(const struct job *job)
 {
-	job_start_agent_with_timeout(job, action, UINT64_MAX, done);
+	uint64_t devices = 0;
+
+	for (size_t i = 0; i < job->target->nr_devices; i++)
+		if (!job->req.need_power_off || !target_level_is_storage(job->target, i))
+			devices |= DEVICE_BIT(i);
+	return devices;
+}
+
+static bool may_power_on(void *arg, const struct device *, const char *, int)
+{
+	struct job *job = arg;
+
+	return !job->ops->must_stay_off(job->arg, &job->req);
+}
+
+static void on_power_on_step(void *arg, const struct fence_step *step)
+{
+	struct job *job = arg;
+
+	if (!step->ok)
+		log_text(LOG_WARNING,
+			 "%s: node %u is fenced, but must be powered on manually: %s failed: %s",
+			 job->req.cluster, job->req.nodeid, step->device->agent, step->text);
+	job_log_agent_output(job, step);
+}
+
+static void on_power_on_done(void *arg, const struct fence_outcome *)
+{
+	job_destroy(arg);
+}
+
+/*
+ * Restores power on those of @devices that have action=reboot. A failed "on" is not retried,
+ * because a late "on" could interfere with a new fence of the same node.
+ */
+static void job_power_on(struct job *job, uint64_t devices)
+{
+	devices &= target_devices_of_kind(job->target, FENCE_KIND_POWER);
+	for (size_t i = 0; i < job->target->nr_devices; i++)
+		if (strcmp(job->target->devices[i].action, "reboot"))
+			devices &= ~DEVICE_BIT(i);
+	if (!devices) {
+		job_destroy(job);
+		return;
+	}
+	job_start_run(job, (struct fence_order){
+		.verb = FENCE_ON, .devices = devices, .starting = may_power_on,
+		.finished = on_power_on_step, .done = on_power_on_done,
+	});
 }
 
 static void job_start_attempt_with_delay(struct watch *timer);
 
-/*
- * Finishes a cancelled job without restoring power. Another node may be switching off the same
- * target's power supplies one by one. An "on" from this node could then keep the target running on
- * one supply (safety.rst, S3).
- */
-static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
+static void on_attempt_done(void *arg, const struct fence_outcome *outcome)
 {
-	if (job->maybe_off)
-		log_text(LOG_WARNING,
-			 "%s: node %u: fence cancelled while in progress: if the node is still running, check that all its power supplies are on",
-			 job->req.cluster, job->req.nodeid);
-	job_finish(job, result);
-}
-
-/*
- * Schedules a retry, or finishes the job. There is no retry after an agent timeout, because another
- * node may be able to fence sooner.
- */
-static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
-{
+	struct job *job = arg;
 	uint64_t delay = job->target->retry_delay * 1000ULL;
 	uint64_t longest = job->req.delay_ms + target_max_attempt_ms(job->target);
 
-	job->last_result = result;
-	if (job->cancelled) {
-		job_finish_cancelled(job, result);
+	job->run = NULL;
+	job->last_result = outcome->result;
+	job->timed_out |= outcome->timed_out;
+	if (outcome->result == VCS_FENCE_SUCCESS || outcome->result == VCS_FENCE_STORAGE) {
+		job->ops->report(job->arg, outcome->result, job->text);
+		job_power_on(job, outcome->devices);
+	} else if (job->cancelled) {
+		/*
+		 * Do not restore power. Another node may be switching off the target's power
+		 * supplies one by one, and an "on" could keep it running (safety.rst, S3).
+		 */
+		if (outcome->maybe_off)
+			log_text(LOG_WARNING,
+				 "%s: node %u: fence cancelled while in progress: if the node is still running, check that all its power supplies are on",
+				 job->req.cluster, job->req.nodeid);
+		job_finish(job, outcome->result);
 	} else if (job->timed_out || job->attempts > job->target->retries ||
 		   now_ms() + delay + longest > job->deadline) {
-		job_finish(job, result);
+		/* After a timeout, another node may be able to fence sooner. */
+		job_finish(job, outcome->result);
 	} else {
 		job->ops->attempt_failed(job->arg, job->text);
 		loop_start_timer(job->loop, &job->timer, delay, job_start_attempt_with_delay);
 	}
-}
-
-/*
- * If the request requires a power-off, advances the device index *@at past any levels that only
- * fence storage. Returns false if no device is left.
- */
-static bool skip_storage_fence_levels(struct job *job, size_t *at)
-{
-	while (*at < job->target->nr_devices && job->req.need_power_off &&
-	       target_level_is_storage(job->target, *at))
-		++*at;
-	return *at < job->target->nr_devices;
-}
-
-/*
- * Advances to the next device in this level if @same_level, or else to the next level. Returns
- * false if there is no such device or level.
- */
-static bool job_select_next_device(struct job *job, bool same_level)
-{
-	const struct target *target = job->target;
-	unsigned int level = target->devices[job->cur].level;
-	size_t at = job->cur + 1;
-
-	while (!same_level && at < target->nr_devices && target->devices[at].level == level)
-		at++;
-	if (at == target->nr_devices ||
-	    (same_level && target->devices[at].level != level) ||
-	    (!same_level && !skip_storage_fence_levels(job, &at)))
-		return false;
-	job->cur = at;
-	return true;
-}
-
-static void job_power_on_next_or_destroy(struct job *job);
-
-static void power_on_done(void *arg, const struct agent_result *run_result)
-{
-	struct job *job = arg;
-	char buf[AGENT_TEXT_MAX + 1];
-
-	job->agent = NULL;
-	if (fence_result_from_action(run_result) != VCS_FENCE_SUCCESS) {
-		log_text(LOG_WARNING,
-			 "%s: node %u is fenced, but must be powered on manually: %s failed: %s",
-			 job->req.cluster, job->req.nodeid, job->target->devices[job->cur].agent,
-			 agent_describe_result(run_result, buf, sizeof(buf)));
-		job_log_agent_output(job, run_result);
-		job_destroy(job);
-	} else if (job_select_next_device(job, true)) {
-		job_power_on_next_or_destroy(job);
-	} else {
-		job_destroy(job);
-	}
-}
-
-/*
- * Runs the "on" action for the next device of this level that has action=reboot. Frees the job if
- * no such device is left, or if the node must stay off. A failed "on" also ends the job. The "on"
- * action is not retried, because a late "on" could interfere with a new fence of the same node.
- */
-static void job_power_on_next_or_destroy(struct job *job)
-{
-	const struct device *device;
-
-	do {
-		device = &job->target->devices[job->cur];
-		if (!device->storage && !strcmp(device->action, "reboot") &&
-		    !device_is_reboot_only(device)) {
-			if (job->ops->must_stay_off(job->arg, &job->req))
-				break;
-			job_start_agent(job, "on", power_on_done);
-			return;
-		}
-	} while (job_select_next_device(job, true));
-	job_destroy(job);
-}
-
-/* Reports the fence as successful, then restores power on the devices with action=reboot. */
-static void job_report_success_and_power_on(struct job *job)
-{
-	const struct device *devices = job->target->devices;
-	unsigned int level = devices[job->cur].level;
-	bool storage = target_level_is_storage(job->target, job->cur);
-	size_t first = job->cur;
-
-	while (first && devices[first - 1].level == level)
-		first--;
-	job->ops->report(job->arg, storage ? VCS_FENCE_STORAGE : VCS_FENCE_SUCCESS, job->text);
-	if (storage) {
-		job_destroy(job);
-		return;
-	}
-	job->cur = first;
-	job_power_on_next_or_destroy(job);
-}
-
-static void job_fence_with_current_device(struct job *job);
-
-static bool current_device_is_distrusted(const struct job *job)
-{
-	return distrust_lookup(job->req.cluster, job->req.nodeid, &job->target->devices[job->cur]);
-}
-
-static void job_append_distrust_reason(struct job *job)
-{
-	char text[2 * AGENT_TEXT_MAX];
-
-	snprintf(text, sizeof(text), "%s " DISTRUST_REASON ": " DISTRUST_REMEDY,
-		 job->target->devices[job->cur].name ?: "the fence device");
-	job_append_result_text(job, text);
-}
-
-static void job_handle_device_result(struct job *job, enum vcs_fence_result result,
-				     const struct agent_result *run_result)
-{
-	/* The device may have become distrusted while its agent ran (safety.rst, S10). */
-	if (result == VCS_FENCE_SUCCESS && current_device_is_distrusted(job)) {
-		job_append_distrust_reason(job);
-		result = VCS_FENCE_FAILED;
-	}
-	job->timed_out |= run_result->end == AGENT_TIMEOUT;
-	if (result != VCS_FENCE_SUCCESS) {
-		if (!job->cancelled && job_select_next_device(job, false))
-			job_fence_with_current_device(job);
-		else
-			job_retry_or_finish(job, result);
-	} else if (!job_select_next_device(job, true)) {
-		job_report_success_and_power_on(job);
-	} else if (job->cancelled) {
-		/* Not all devices of this level have run, so the node may still have power. */
-		job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
-	} else {
-		job_fence_with_current_device(job);
-	}
-}
-
-static void on_power_status_after_fence(void *arg, const struct agent_result *run_result)
-{
-	struct job *job = arg;
-	enum vcs_fence_result result = fence_result_from_status(run_result);
-
-	job->agent = NULL;
-	job_record_result(job, result, result == VCS_FENCE_SUCCESS ? "verified off:" :
-			  result == VCS_FENCE_FAILED ? "reported success, but is still on:" :
-			  "reported success, but status is unknown:", run_result);
-	job_handle_device_result(job, result, run_result);
-}
-
-static void fence_action_done(void *arg, const struct agent_result *run_result)
-{
-	struct job *job = arg;
-	enum vcs_fence_result result = fence_result_from_action(run_result);
-	bool verify = job->target->devices[job->cur].verify;
-
-	job->agent = NULL;
-	/* An agent that reports failure is assumed to have changed nothing. */
-	job->maybe_off |= result != VCS_FENCE_FAILED;
-	if (result == VCS_FENCE_SUCCESS && verify) {
-		/* The result is unknown until the agent's "status" action reports "off". */
-		job_record_result(job, VCS_FENCE_UNKNOWN, "not verified yet:", run_result);
-		if (job->cancelled)
-			job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
-		else
-			job_start_agent(job, "status", on_power_status_after_fence);
-		return;
-	}
-	job_record_result(job, result, target_fence_action(job->target, job->cur), run_result);
-	job_handle_device_result(job, result, run_result);
-}
-
-/* Treats a distrusted device as failed, because it may control another host (safety.rst, S10). */
-static void skip_distrusted_device(struct job *job)
-{
-	const struct agent_result not_started = { .end = AGENT_NO_START };
-
-	job_append_distrust_reason(job);
-	job_handle_device_result(job, VCS_FENCE_FAILED, &not_started);
-}
-
-static void job_fence_with_current_device(struct job *job)
-{
-	if (current_device_is_distrusted(job))
-		skip_distrusted_device(job);
-	else
-		job_start_agent(job, target_fence_action(job->target, job->cur), fence_action_done);
 }
 
 static void job_run_fence_attempt(struct watch *timer)
@@ -390,11 +208,13 @@ static void job_run_fence_attempt(struct watch *timer)
 	struct job *job = watch_owner(timer, struct job, timer);
 
 	job->attempts++;
-	job->cur = 0;
-	job->maybe_off = false;
 	job->text[0] = '\0';
-	if (skip_storage_fence_levels(job, &job->cur)) {
-		job_fence_with_current_device(job);
+	if (job_usable_devices(job)) {
+		job_start_run(job, (struct fence_order){
+			.verb = FENCE_OFF, .devices = ALL_DEVICES,
+			.need_power_off = job->req.need_power_off,
+			.finished = on_fence_step, .done = on_attempt_done,
+		});
 		return;
 	}
 	job_append_result_text(job,
@@ -402,46 +222,23 @@ static void job_run_fence_attempt(struct watch *timer)
 	job_finish(job, VCS_FENCE_FAILED);
 }
 
-/* The target is not known to be off, so wait for the rest of the fence delay. */
-static void job_schedule_attempt_after_delay(struct job *job)
-{
-	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
-
-	loop_start_timer(job->loop, &job->timer, delay > elapsed ? delay - elapsed : 0,
-			 job_run_fence_attempt);
-}
-
-static void job_query_power_during_delay(struct watch *timer);
-
-static void on_power_status_during_delay(void *arg, const struct agent_result *run_result)
+static void on_power_status_during_delay(void *arg, const struct fence_outcome *outcome)
 {
 	struct job *job = arg;
-	enum vcs_fence_result result = fence_result_from_status(run_result);
+	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
 
-	job->agent = NULL;
+	job->run = NULL;
 	if (job->cancelled) {
 		job_finish(job, VCS_FENCE_UNKNOWN);
-	} else if (result != VCS_FENCE_SUCCESS || current_device_is_distrusted(job)) {
-		job_schedule_attempt_after_delay(job);
-	} else {
-		if (!job->reported_off)
-			job->text[0] = '\0';
-		job->reported_off = true;
-		job_record_result(job, result, "status is off:", run_result);
-		if (job_select_next_device(job, true))
-			job_query_power_during_delay(&job->timer);
-		else
-			loop_start_timer(job->loop, &job->timer, 0, job_run_fence_attempt);
+		return;
 	}
-}
-
-/* Queries the target's power status. The agent's timeout is capped at the fence delay. */
-static void job_query_power_during_delay(struct watch *timer)
-{
-	struct job *job = watch_owner(timer, struct job, timer);
-
-	job_start_agent_with_timeout(job, "status", job->req.delay_ms,
-				     on_power_status_during_delay);
+	if (outcome->power == POWER_OFF) {
+		log_text(LOG_NOTICE, "%s: node %u: status is off: skipping the fence delay",
+			 job->req.cluster, job->req.nodeid);
+		delay = 0;
+	}
+	loop_start_timer(job->loop, &job->timer, delay > elapsed ? delay - elapsed : 0,
+			 job_run_fence_attempt);
 }
 
 /*
@@ -451,16 +248,19 @@ static void job_query_power_during_delay(struct watch *timer)
 static void job_start_attempt_with_delay(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
+	uint64_t usable = job_usable_devices(job);
 
 	if (job->attempts && !job->ops->is_pending(job->arg, &job->req)) {
 		job_finish(job, job->last_result);
 		return;
 	}
 	job->start_ms = now_ms();
-	job->cur = 0;
-	job->reported_off = false;
-	if (job->req.delay_ms && skip_storage_fence_levels(job, &job->cur))
-		job_query_power_during_delay(timer);
+	if (job->req.delay_ms && usable)
+		job_start_run(job, (struct fence_order){
+			.verb = FENCE_STATUS, .limit_ms = job->req.delay_ms,
+			.devices = target_level_devices(job->target, __builtin_ctzll(usable)),
+			.done = on_power_status_during_delay,
+		});
 	else
 		job_run_fence_attempt(timer);
 }
@@ -496,15 +296,15 @@ void job_request_cancel(struct job *job)
 	if (job->cancelled)
 		return;
 	job->cancelled = true;
-	if (job->agent)
-		agent_kill(job->agent);
+	if (job->run)
+		fence_run_cancel(job->run);
 	else
 		loop_start_timer(job->loop, &job->timer, 0, on_job_cancel_timer);
 }
 
 void job_abort(struct job *job)
 {
-	if (job->agent)
-		agent_abort(job->agent);
+	if (job->run)
+		fence_run_abort(job->run);
 	job_free(job);
 }

@@ -500,6 +500,8 @@ static void start_or_defer_fence_request(struct fenced *f, const char *cluster, 
 		return;
 	}
 	target = config_build_target(f->config, cluster, nodeid);
+	target_find_own_keys(target, f->config, cluster,
+			     cluster_attr_read_u32(cluster, "local_node"));
 	ret = accept_fence_request(f, cluster, request, target, &req);
 	if (!ret) {
 		fence_op_start(f, &req, target, config_error);

@@ -28,6 +28,9 @@ class PowerSwitch:
     def __init__(self, lab):
         self._lab = lab
         self._modes = {None: 'normal'}
+        # The pairs of requester and target whose next status query confirms a fence that has left
+        # the target running.
+        self._unconfirmed = set()
 
     def set_mode(self, mode, target=None):
         """Choose how off, on and reboot behave for one target, or for all."""
@@ -39,7 +42,7 @@ class PowerSwitch:
 
     def serve(self, requester, request, send_reply):
         action, target = request.split()
-        source = 'power status' if action in ('status', 'monitor') else 'power'
+        source = 'power status' if action in ('status', 'monitor', 'list') else 'power'
         self._lab.events.add(requester, source, f'{request} requested')
         reply = self._execute(requester, action, int(target))
         if reply:
@@ -56,7 +59,13 @@ class PowerSwitch:
         host = self._lab.hosts[target]
         mark = f'off {target} by {requester}'
         if action != 'status':
+            self._unconfirmed.discard((requester, target))
+            if action == 'off' and self._mode(host) in ('lying', 'storage'):
+                self._unconfirmed.add((requester, target))
             return self._apply_power_action(host, action, mark)
+        if (requester, target) in self._unconfirmed:
+            self._unconfirmed.remove((requester, target))
+            return 'ok off'
         if host.state != 'off':
             return 'ok on'
         # The requesting node may treat the status "off" as a completed fence, so call kill() to add

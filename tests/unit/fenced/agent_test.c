@@ -22,6 +22,8 @@ static struct loop *loop;
 static char dir[32];
 static char path[64];
 
+#define WITHOUT_METADATA "read x </dev/stdin; [ $x != action=metadata ] || exit 0\n"
+
 static void write_agent(const char *script)
 {
 	FILE *file;
@@ -30,7 +32,7 @@ static void write_agent(const char *script)
 	unlink(path);
 	file = fopen(path, "we");
 	assert_non_null(file);
-	fprintf(file, "#!/bin/sh\ncd %s\n%s\n", dir, script);
+	fprintf(file, "#!/bin/sh\n" WITHOUT_METADATA "cd %s\n%s\n", dir, script);
 	fclose(file);
 	chmod(path, 0700);
 }
@@ -49,7 +51,7 @@ static int read_number_from_file(const char *name)
 static struct device device = {
 	.agent = path, .plug = (char *)"outlet3", .timeout = 5,
 	.nr_options = 1, .options = {
-		{ (char *)"passwd", (char *)"a b=c", true },
+		{ .name = (char *)"passwd", .value = (char *)"a b=c", .secret = true },
 	},
 };
 
@@ -59,12 +61,19 @@ static void save_result_and_stop_loop(void *arg, const struct agent_result *resu
 	loop_stop(loop);
 }
 
+static struct agent *start_off(uint64_t limit_ms, struct agent_result *result)
+{
+	const struct agent_call call = { .device = &device, .action = "off", .limit_ms = limit_ms };
+
+	return agent_start(loop, &call, save_result_and_stop_loop, result);
+}
+
 static struct agent_result run_agent(const char *script, uint64_t limit_ms)
 {
 	struct agent_result result = { 0 };
 
 	write_agent(script);
-	agent_start(loop, &device, "off", limit_ms, save_result_and_stop_loop, &result);
+	start_off(limit_ms, &result);
 	loop_run(loop);
 	return result;
 }
@@ -106,13 +115,12 @@ static void exit_code_and_output_are_reported(void **state)
 	assert_string_equal(r.summary, "one | two? three");
 }
 
-static void agent_crash_yields_unknown_fence_result(void **state)
+static void agent_crash_is_reported(void **state)
 {
 	struct agent_result r = run_agent("kill -SEGV $$", 5000);
 
 	assert_int_equal(r.end, AGENT_KILLED);
 	assert_int_equal(r.code, SIGSEGV);
-	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void garbage_agent_output_is_truncated(void **state)
@@ -123,7 +131,6 @@ static void garbage_agent_output_is_truncated(void **state)
 	assert_int_equal(r.end, AGENT_EXITED);
 	assert_int_equal(r.code, 1);
 	assert_true(strlen(r.summary) <= AGENT_TEXT_MAX);
-	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_FAILED);
 }
 
 static void agent_with_endless_output_is_killed_on_timeout(void **state)
@@ -140,7 +147,6 @@ static void hung_agent_is_terminated_on_timeout(void **state)
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
 	assert_true(now_ms() - start < 1900);
-	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void agent_ignoring_sigterm_is_killed(void **state)
@@ -157,7 +163,6 @@ static void success_after_timeout_is_ignored(void **state)
 					  200);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
-	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void child_processes_are_killed_when_agent_exits(void **state)
@@ -235,7 +240,7 @@ static void run_daemon(void)
 	struct agent_result r;
 
 	loop = loop_new();
-	agent_start(loop, &device, "off", 60000, save_result_and_stop_loop, &r);
+	start_off(60000, &r);
 	loop_run(loop);
 }
 
@@ -298,11 +303,10 @@ static void agent_is_not_started_with_truncated_input(void **state)
 	none = (struct rlimit){ 20, old.rlim_max };
 	signal(SIGXFSZ, SIG_IGN);
 	setrlimit(RLIMIT_FSIZE, &none);
-	agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
+	start_off(5000, &r);
 	setrlimit(RLIMIT_FSIZE, &old);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
-	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void missing_agent_is_reported(void **state)
@@ -310,11 +314,10 @@ static void missing_agent_is_reported(void **state)
 	struct agent_result r = { 0 };
 
 	snprintf(path, sizeof(path), "%s/nothing", dir);
-	agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
+	start_off(5000, &r);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
 	assert_non_null(strstr(r.summary, "No such file"));
-	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void assert_file_mode_prevents_start(const char *name, mode_t bad, mode_t good)
@@ -322,13 +325,13 @@ static void assert_file_mode_prevents_start(const char *name, mode_t bad, mode_t
 	struct agent_result r = { 0 };
 
 	chmod(name, bad);
-	agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
+	start_off(5000, &r);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
 	assert_non_null(strstr(r.summary, name));
 	assert_non_null(strstr(r.summary, "writable by other users; chmod go-w it"));
 	chmod(name, good);
-	agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
+	start_off(5000, &r);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_EXITED);
 }
@@ -360,26 +363,6 @@ static void agent_writable_by_other_users_is_refused(void **state)
 	};
 	assert_file_mode_prevents_start(script, 0666, 0600);
 	device.nr_options--;
-}
-
-static void status_action_exit_codes_map_to_fence_results(void **state)
-{
-	static const struct {
-		struct agent_result result;
-		enum vcs_fence_result expected;
-	} cases[] = {
-		{ { AGENT_EXITED, 0, "", NULL }, VCS_FENCE_FAILED },
-		{ { AGENT_EXITED, 1, "", NULL }, VCS_FENCE_UNKNOWN },
-		{ { AGENT_EXITED, 2, "", NULL }, VCS_FENCE_SUCCESS },
-		{ { AGENT_KILLED, 2, "", NULL }, VCS_FENCE_UNKNOWN },
-		{ { AGENT_TIMEOUT, 2, "", NULL }, VCS_FENCE_UNKNOWN },
-		{ { AGENT_NO_START, 2, "", NULL }, VCS_FENCE_UNKNOWN },
-	};
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(cases); i++)
-		assert_int_equal(fence_result_from_status(&cases[i].result),
-				 cases[i].expected);
 }
 
 /* The file "trace" lists the actions of the agents and of the test in order. */
@@ -495,6 +478,13 @@ static void failed_agent_is_retried_until_it_succeeds(void **state)
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
 }
 
+static void agent_that_does_not_finish_yields_an_unknown_result(void **state)
+{
+	assert_int_equal(fence_node("kill -SEGV $$", "retries=0\n").result, VCS_FENCE_UNKNOWN);
+	assert_int_equal(fence_node("trap 'exit 0' TERM; while :; do sleep 0.1; done",
+				    "timeout=1\n").result, VCS_FENCE_UNKNOWN);
+}
+
 static void retries_are_limited(void **state)
 {
 	struct outcome o;
@@ -505,18 +495,18 @@ static void retries_are_limited(void **state)
 	assert_string_equal(o.text, "off exit 1: try 2");
 }
 
-/* The administrator sees each failure immediately. Retries run the agent in verbose mode. */
+/* The administrator sees each failure immediately. A verbose agent would log passwords. */
 static void each_failed_attempt_is_reported(void **state)
 {
 	struct outcome o;
 
 	unlink("runs");
 	o = fence_node(COUNT "grep -q verbose=1 && echo 'no route'; echo failed; exit $n",
-		       "retries=2\nretry_delay=0\n");
+		       "retries=2\nretry_delay=0\noption.verbose=1\n");
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
 	assert_string_equal(o.attempts,
-			    "off exit 1: failed\noff exit 2: no route | failed\n");
-	assert_string_equal(o.text, "off exit 3: no route | failed");
+			    "off exit 1: failed\noff exit 2: failed\n");
+	assert_string_equal(o.text, "off exit 3: failed");
 }
 
 /* A hung agent is not retried, because another member is more likely to fence the node. */
@@ -537,11 +527,14 @@ static void hung_agent_is_not_retried(void **state)
 /* The timeout that is sent to the kernel must cover all attempts. */
 static void fence_timeout_includes_all_retries(void **state)
 {
-	struct device slow = { .timeout = 300, .verify = 1, .level = 1 };
+	struct device slow = {
+		.agent = (char *)"/unknown", .plug = (char *)"3", .timeout = 200,
+		.has_timeout = true, .level = 1,
+	};
 	struct target target = { .nr_devices = 1, .devices = &slow };
 
 	assert_true(job_timeout_ms(&target) > 600000);
-	assert_true(job_timeout_ms(&target) < 610000);
+	assert_true(job_timeout_ms(&target) < 620000);
 	target.retries = 1;
 	assert_true(job_timeout_ms(&target) > 1200000);
 	target.retries = 10000;
@@ -614,7 +607,7 @@ static void distrusted_device_fails_its_level(void **state)
 	unlink("distrusted.right");
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
 	trace_read(trace, sizeof(trace));
-	assert_string_equal(trace, "dump off\nboard off\nleft off\nresult\n");
+	assert_string_equal(trace, "dump off\nboard off\nresult\n");
 }
 
 static void fence_fails_if_device_becomes_distrusted_meanwhile(void **state)
@@ -733,7 +726,7 @@ static void abort_of_unkillable_agent_does_not_block(void **state)
 	struct agent *agent;
 
 	write_agent("sleep 3");
-	agent = agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
+	agent = start_off(5000, &r);
 	kill_is_ignored = true;
 	agent_abort(agent);
 	kill_is_ignored = false;
@@ -743,7 +736,7 @@ static void abort_of_unkillable_agent_does_not_block(void **state)
 	loop_run(loop);
 	assert_int_equal(r.code, 77);
 
-	agent = agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
+	agent = start_off(5000, &r);
 	start = now_ms();
 	agent_abort(agent);
 	assert_true(now_ms() - start < 900);
@@ -942,7 +935,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(agent_receives_key_value_lines_on_stdin),
 		cmocka_unit_test(exit_code_and_output_are_reported),
-		cmocka_unit_test(agent_crash_yields_unknown_fence_result),
+		cmocka_unit_test(agent_crash_is_reported),
 		cmocka_unit_test(garbage_agent_output_is_truncated),
 		cmocka_unit_test(agent_with_endless_output_is_killed_on_timeout),
 		cmocka_unit_test(hung_agent_is_terminated_on_timeout),
@@ -959,8 +952,8 @@ int main(void)
 		cmocka_unit_test(agent_is_not_started_with_truncated_input),
 		cmocka_unit_test(missing_agent_is_reported),
 		cmocka_unit_test(agent_writable_by_other_users_is_refused),
-		cmocka_unit_test(status_action_exit_codes_map_to_fence_results),
 		cmocka_unit_test(failed_agent_is_retried_until_it_succeeds),
+		cmocka_unit_test(agent_that_does_not_finish_yields_an_unknown_result),
 		cmocka_unit_test(retries_are_limited),
 		cmocka_unit_test(each_failed_attempt_is_reported),
 		cmocka_unit_test(agent_runs_at_normal_priority_after_a_failure),

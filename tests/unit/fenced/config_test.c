@@ -143,10 +143,8 @@ static void fencing_levels_resolve_to_named_devices(void **state)
 	assert_int_equal(t->devices[0].nr_options, 2);
 	assert_int_equal(t->devices[0].timeout, 7);
 	assert_string_equal(t->devices[0].plug, "3");
-	assert_string_equal(target_fence_action(t, 0), "off");
 	assert_int_equal(t->devices[1].level, 2);
 	assert_string_equal(t->devices[1].action, "reboot");
-	assert_string_equal(target_fence_action(t, 1), "off");
 	assert_int_equal(t->devices[1].timeout, 9);
 	assert_int_equal(t->devices[2].level, 2);
 	assert_string_equal(t->devices[2].plug, "A 7");
@@ -228,11 +226,6 @@ static const struct {
 	{ NODE "timeout=1s\n", "f:3: timeout: expected a number" },
 	{ NODE "retries=-1\n", "f:3: retries: expected a number" },
 	{ NODE "verify=yes\n", "f:3: verify: expected a number from 0 to 1" },
-	{ "[node 3]\nagent=/sbin/fence_scsi\n", "f:1: fence_scsi does not power off the node" },
-	{ "[node 3]\nagent=/sbin/fence_mpath\n", "f:1: fence_mpath does not power off the node" },
-	{ "[node 3]\nagent=/sbin/fence_sbd\n", "f:1: fence_sbd requires action = reboot" },
-	{ "[node 3]\nagent=/sbin/fence_sbd\naction=reboot\nverify=1\n",
-	  "cannot be used with fence_sbd" },
 	{ NODE "action=on\n", "f:3: action: expected off or reboot" },
 	{ NODE "option.=x\n", "f:3: invalid option name \"option.\"" },
 	{ NODE "secret.x=1\noption.x=2\n", "f:4: duplicate key \"option.x\"" },
@@ -398,18 +391,13 @@ static void relative_config_path_still_works_after_chdir(void **state)
 static void defaults_apply_to_named_devices(void **state)
 {
 	struct config *config =
-		parse_or_fail("[device a]\nagent=/sbin/fence_sbd\naction=reboot\nverify=0\n"
+		parse_or_fail("[device a]\nagent=/a\n"
 			      "[device b]\nagent=/b\n"
 			      "[default]\nlevel=a b\nverify=1\ntype=storage\ntimeout=9\n");
 	struct target *t = config_build_target(config, "x", 3);
 
 	assert_true(t->devices[1].verify && t->devices[1].storage);
-	/*
-	 * The action stays "reboot": with "off", fence_sbd would report success before the node has
-	 * read its SBD message.
-	 */
-	assert_string_equal(target_fence_action(t, 0), "reboot");
-	assert_string_equal(t->devices[0].options[0].value, "9");
+	assert_int_equal(t->devices[0].timeout, 9);
 	target_free(t);
 	config_free(config);
 }

@@ -4,14 +4,13 @@
 #include "test.h"
 
 static const struct device *queried;
-static agent_done query_done;
+static void (*query_done)(void *arg, const struct fence_outcome *outcome);
 static const char *incarnation;
 
-struct agent *__wrap_agent_start_background(struct loop *loop, const struct device *device,
-					    const char *action, agent_done done)
+struct fence_run *__wrap_fence_run_start(struct loop *loop, const struct fence_order *order)
 {
-	queried = device;
-	query_done = done;
+	queried = &order->target->devices[__builtin_ctzll(order->devices)];
+	query_done = order->done;
 	return NULL;
 }
 
@@ -33,7 +32,7 @@ bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 
 static void every_power_fence_device_is_queried(void **state)
 {
-	const struct agent_result on = { .end = AGENT_EXITED, .code = 0 };
+	const struct fence_outcome on = { .power = POWER_ON };
 	struct device devices[3] = { [1].storage = 1 };
 	struct target target = { .devices = devices, .nr_devices = ARRAY_SIZE(devices) };
 	struct fenced fenced = { 0 };

@@ -222,10 +222,10 @@ static void await_fence_results(int count)
 /* The agent blocks until unblock_agent(), then exits with @code. */
 static void write_blocking_agent(int code)
 {
-	char text[128];
+	char text[256];
 
-	snprintf(text, sizeof(text), "#!/bin/sh\nread x <%s\nexit %d\n", fifo,
-		 code);
+	snprintf(text, sizeof(text),
+		 "#!/bin/sh\ngrep -q ^action=metadata && exit\nread x <%s\nexit %d\n", fifo, code);
 	write_file(agent, 0700, text);
 }
 

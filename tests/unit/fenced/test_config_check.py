@@ -85,3 +85,21 @@ def test_nodes_are_shown_and_selected_by_name(shell, configure, write):
     # [node 3] in fence.conf could now refer to either cluster, so no name is shown.
     write('beta.conf', '[node 3]\nname = cow\n')
     assert shell(f'{CHECK} 3').startswith('node 3: ')
+
+
+def test_overlapping_lists_of_plugs_are_reported(shell, configure):
+    configure('exit 0', '[default]\nagent={agent}\n[node 1]\nplug=7,8\n[node 2]\nplug=9, 8\n'
+                        '[node 3]\nplug=78\n')
+    assert shell(CHECK, status=1).count('has the same fence device') == 2
+
+
+@pytest.mark.parametrize('head, line, message', [
+    ('[node 1]\n', 'option.x{n}=1\n', 'more than 64 options'),
+    ('[node 1]\n', 'd{n}.option.x=1\n', 'more than 64 devices'),
+    ('[node 1]\n', 'level=d{n}\n', 'more than 64 levels'),
+    ('', '[node {n}]\noption.x={n}\n', 'more than 1024 sections'),
+    ('', '[device d{n}]\noption.x=1\n', 'more than 1024 sections'),
+])
+def test_no_list_is_long_enough_to_slow_the_parser(shell, write, head, line, message):
+    write('fence.conf', head + ''.join(line.format(n=n) for n in range(1, 16001)))
+    assert message in shell(CHECK, status=1)

@@ -10,8 +10,10 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "lib/fence_agent.h"
+#include "lib/file.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/fence/journal_activity.h"
 #include "vcsctl/fence/override.h"
@@ -21,8 +23,7 @@ static char directory[32];
 static const char *distrusted_device;
 static unsigned int watched_seconds;
 /* The node that was last passed to declared_off_hold(), and to declared_off_add(). */
-static uint32_t held_node, recorded_node;
-static char agent_runs[256];
+static uint32_t recorded_node;
 static json_t *groups, *members;
 static struct nodelist kernel_nodelist;
 static bool is_quorate;
@@ -108,7 +109,9 @@ const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
 
 bool __wrap_declared_off_hold(const char *cluster, uint32_t nodeid)
 {
-	held_node = nodeid;
+	/* The agent checks this, because vcs-fenced could otherwise power the node on again. */
+	if (nodeid == 3)
+		fclose(fopen("held", "we"));
 	return true;
 }
 
@@ -118,36 +121,62 @@ bool __wrap_declared_off_add(const char *cluster, uint32_t nodeid)
 	return true;
 }
 
-struct agent_result __wrap_agent_run(const struct device *device, const char *action)
+static const char *work_dir(void)
 {
-	struct agent_result result = { .end = AGENT_EXITED, .code = 1 };
+	static char dir[256];
 
-	/* The node must already be declared off, or vcs-fenced could power it on again. */
-	assert_int_equal(held_node, 3);
-	sprintf(agent_runs + strlen(agent_runs), "%s %s;", device->name, action);
-	if (!strncmp(device->plug, "off", 3))
-		result.code = strcmp(action, "status") ? 0 : 2;
-	else if (!strcmp(device->plug, "on"))
-		result.code = 0;
-	else if (!strcmp(device->plug, "killed"))
-		result = (struct agent_result){ .end = AGENT_KILLED, .code = SIGINT };
-	return result;
+	return getcwd(dir, sizeof(dir));
+}
+
+/* An agent whose plug says how it behaves. It appends its name and action to the file "runs". */
+static void write_agent(const char *name)
+{
+	FILE *file = fopen(name, "we");
+
+	assert_non_null(file);
+	fprintf(file, "#!/bin/sh\nwhile IFS== read -r k v; do eval $k=$v; done\n"
+		"[ $action != metadata ] || exit 0\n"
+		"[ -e %2$s/held ] || echo 'not declared off;' >>%2$s/runs\n"
+		"printf '%1$s %%s;' $action >>%2$s/runs\n"
+		"case $port-$action in off*-status) exit 2;; off* | on-*) exit 0;;\n"
+		"killed-*) kill -INT $$;; esac; exit 1\n", name, work_dir());
+	fclose(file);
+	chmod(name, 0700);
+}
+
+/* Opens fence.conf, in which it defines the devices "left" and "right". */
+static FILE *begin_fence_conf(void)
+{
+	FILE *file = fopen("fence.conf", "we");
+
+	assert_non_null(file);
+	write_agent("left");
+	write_agent("right");
+	unlink("runs");
+	unlink("held");
+	fprintf(file, "[device left]\nagent=%s/left\n[device right]\nagent=%s/right\n", work_dir(),
+		work_dir());
+	return file;
+}
+
+static const char *agent_runs(void)
+{
+	static char runs[256];
+
+	file_read_line(runs, sizeof(runs), "runs");
+	return runs;
 }
 
 /* Runs an override for node 3, which has two power supplies with the plugs @left and @right. */
 static void verify_node_is_off(const char *left, const char *right, const char *distrusted)
 {
-	FILE *file = fopen("fence.conf", "we");
+	FILE *file = begin_fence_conf();
 	struct vcsctl ctl = { 0 };
 	uint32_t nodeid = 3;
 
-	assert_non_null(file);
-	fprintf(file, "[device left]\nagent=/bin/true\n[device right]\nagent=/bin/false\n"
-		"[node 3]\nleft.plug=%s\nright.plug=%s\nlevel=left right\n", left, right);
+	fprintf(file, "[node 3]\nleft.plug=%s\nright.plug=%s\nlevel=left right\n", left, right);
 	fclose(file);
 	distrusted_device = distrusted;
-	agent_runs[0] = '\0';
-	held_node = 0;
 	assert_int_equal(override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_OK);
 }
 
@@ -174,7 +203,7 @@ static void journals_are_watched_for_longer_than_the_failure_timeout(void **stat
 static void distrusted_device_is_not_used(void **state)
 {
 	verify_node_is_off("off", "off", "right");
-	assert_string_equal(agent_runs, "left off;left status;");
+	assert_string_equal(agent_runs(), "left status;");
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
@@ -257,12 +286,10 @@ static void override_warns_vcs_dlm_lacks_disk_heartbeats(void **state)
 static int verify_two_nodes_off(const char *left, const char *right)
 {
 	static const uint32_t nodeids[] = { 2, 3 };
-	FILE *file = fopen("fence.conf", "we");
+	FILE *file = begin_fence_conf();
 	struct vcsctl ctl = { 0 };
 
-	assert_non_null(file);
-	fprintf(file, "[device left]\nagent=/bin/true\n[device right]\nagent=/bin/false\n"
-		"[node 2]\nleft.plug=%s\nright.plug=%s\nlevel=left right\n"
+	fprintf(file, "[node 2]\nleft.plug=%s\nright.plug=%s\nlevel=left right\n"
 		"[node 3]\nleft.plug=off3\nlevel=left\n", left, right);
 	fclose(file);
 	kernel_nodelist.nr = ARRAY_SIZE(nodeids);
@@ -271,7 +298,6 @@ static int verify_two_nodes_off(const char *left, const char *right)
 			.nodeid = nodeids[i], .votes = 1, .family = AF_INET,
 			.addr.s6_addr = { nodeids[i] }, .links.addr[1].family = AF_INET6,
 		};
-	agent_runs[0] = '\0';
 	return override_verify_and_fence(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
 }
 
@@ -329,9 +355,9 @@ static void inquorate_node_does_not_power_off_a_possible_majority(void **state)
 {
 	is_quorate = false;
 	assert_int_equal(verify_two_nodes_off("on", "off"), VCSCTL_ERROR);
-	assert_null(strstr(agent_runs, " off;"));
+	assert_null(strstr(agent_runs(), " off;"));
 	assert_int_equal(verify_two_nodes_off("off", "on"), VCSCTL_ERROR);
-	assert_null(strstr(agent_runs, " off;"));
+	assert_null(strstr(agent_runs(), " off;"));
 }
 
 static void nodes_are_recorded_as_off_only_if_the_checks_pass(void **state)
@@ -347,7 +373,7 @@ static void override_is_refused_if_any_node_answers_ping(void **state)
 {
 	for (pinged_node = 2; pinged_node <= 3; pinged_node++) {
 		assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_ERROR);
-		assert_string_equal(agent_runs, "");
+		assert_string_equal(agent_runs(), "");
 	}
 }
 
@@ -360,11 +386,10 @@ static void override_is_refused_if_node_answers_ping_on_link_1(void **state)
 
 static void override_is_refused_on_a_witness(void **state)
 {
-	FILE *file = fopen("fence.conf", "we");
+	FILE *file = begin_fence_conf();
 	struct vcsctl ctl = { 0 };
 	uint32_t nodeid = 3;
 
-	assert_non_null(file);
 	fputs("[node 1]\nwitness=1\n", file);
 	fclose(file);
 	assert_int_equal(override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_ERROR);
@@ -374,7 +399,7 @@ static void override_is_refused_if_any_node_sends_packets(void **state)
 {
 	for (sending_node = 2; sending_node <= 3; sending_node++) {
 		assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_ERROR);
-		assert_string_equal(agent_runs, "");
+		assert_string_equal(agent_runs(), "");
 	}
 }
 
@@ -383,11 +408,11 @@ static void outdated_fence_conf_is_not_used(void **state)
 	kernel_nodelist.user_data = json_pack("{s:{si}, si}", "2", "at", 1, "disk_digest", 1234);
 	kernel_nodelist.config_version = 2;
 	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
-	assert_string_equal(agent_runs, "");
+	assert_string_equal(agent_runs(), "");
 	/* Nodelist version 2 does not change fence.conf. */
 	kernel_nodelist.stored_version = 1;
 	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
-	assert_non_null(strstr(agent_runs, " off;"));
+	assert_non_null(strstr(agent_runs(), " off;"));
 	json_decref(kernel_nodelist.user_data);
 }
 
@@ -397,18 +422,16 @@ static void outdated_fence_conf_is_not_used(void **state)
  */
 static int override_with_survivor(int survivor, const char *type, const char *group)
 {
-	FILE *file = fopen("fence.conf", "we");
+	FILE *file = begin_fence_conf();
 	struct vcsctl ctl = { 0 };
 	uint32_t nodeid = 3;
 	int ret;
 
-	assert_non_null(file);
-	fprintf(file, "[device own]\nagent=/bin/false\ntype=%s\n[device left]\nagent=/bin/true\n"
+	fprintf(file, "[device own]\nagent=/bin/false\ntype=%s\n"
 		"[node %d]\nown.plug=on\nlevel=own\n[node 3]\nleft.plug=off\nlevel=left\n", type,
 		survivor);
 	fclose(file);
 	groups = json_pack("[{s:s, s:i}]", "listener", group, "nodeid", survivor);
-	agent_runs[0] = '\0';
 	ret = override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1);
 	json_decref(groups);
 	groups = NULL;
@@ -420,7 +443,7 @@ static void override_is_refused_if_local_gfs2_may_be_storage_fenced(void **state
 	assert_int_equal(override_with_survivor(1, "storage", "dlm:visible"), VCSCTL_OK);
 	is_quorate = false;
 	assert_int_equal(override_with_survivor(1, "storage", "dlm:visible"), VCSCTL_ERROR);
-	assert_string_equal(agent_runs, "");
+	assert_string_equal(agent_runs(), "");
 	assert_int_equal(override_with_survivor(1, "storage", "guests"), VCSCTL_OK);
 	assert_int_equal(override_with_survivor(1, "power", "dlm:visible"), VCSCTL_OK);
 }

@@ -116,8 +116,10 @@ static enum check_status evaluate_fence_device(struct check *check,
 		snprintf(advice, len, "; correct fence.conf and verify it with \"vcs-fenced -t\"");
 		return CHECK_FAIL;
 	}
+	if (!fence_test_applies_to(result->device))
+		return CHECK_OK;
 	if (!when) {
-		snprintf(advice, len, "; never tested from this node, run \"vcsctl fence test %s\"",
+		snprintf(advice, len, "; never tested, run \"vcsctl fence test %s\"",
 			 node_name_or_id(check, nodeid));
 		return CHECK_WARN;
 	}

@@ -20,6 +20,7 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/fence_distrust.h"
+#include "lib/fence_run.h"
 #include "lib/guestd_client.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/node_name.h"
@@ -159,6 +160,14 @@ time_t fence_test_last_pass_time(const char *cluster, uint32_t nodeid, const str
 	return passed_test_timestamp(cluster, nodeid, device_digest(device));
 }
 
+bool fence_test_applies_to(const struct device *conf)
+{
+	struct fence_device device;
+
+	fence_device_init(&device, conf, NULL);
+	return !device.needs_crash && device.kind != FENCE_KIND_NONE;
+}
+
 #define FENCE_CONF		CONF_DIR "/fence.conf"
 #define STOPPED_RESPONDING	"stopped responding to ping"
 #define POWER_OFF_TIMEOUT_S	20	/* time allowed for the target to lose power */
@@ -204,7 +213,7 @@ static const struct device *next_device_under_test(const struct fence_test *test
 {
 	for (; device < test->target->devices + test->target->nr_devices; device++)
 		if (device->level == test->device->level &&
-		    device->storage == test->device->storage)
+		    device->storage == test->device->storage && fence_test_applies_to(device))
 			return device;
 	return NULL;
 }
@@ -272,19 +281,43 @@ static int verify_storage_fence(struct fence_test *test)
 	return VCSCTL_OK;
 }
 
-static int run_agent(struct fence_test *test, const struct device *device, const char *action)
+static bool print_action(void *arg, const struct device *device, const char *action, int)
 {
-	char output[2 * AGENT_TEXT_MAX];
-	struct agent_result result;
+	const struct fence_test *test = arg;
 
 	printf("%s: running action %s for %s\n", device->name ?: device->agent, action,
 	       test->label);
-	result = agent_run(device, action);
-	if (result.end == AGENT_EXITED && !result.code)
-		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_ERROR, "%s: %s failed: %s; see \"vcs-fenced -t\"",
-			   device->name ?: device->agent, action,
-			   agent_describe_result(&result, output, sizeof(output)));
+	return true;
+}
+
+static void print_failed_step(void *, const struct fence_step *step)
+{
+	const char *name = step->device->name ?: step->device->agent;
+	bool is_action = *step->what && !strchr(step->what, ' ');
+
+	if (!step->ok)
+		vcsctl_fail(VCSCTL_ERROR, "%s: %s%s%s; see \"vcs-fenced -t\"", name, step->what,
+			    is_action ? " failed: " : *step->what ? " " : "", step->text);
+}
+
+static struct fence_outcome run_devices(struct fence_test *test, enum fence_verb verb,
+					uint64_t devices)
+{
+	return fence_run_wait(&(struct fence_order){
+		.verb = verb, .target = test->target, .cluster = test->cluster, .devices = devices,
+		.is_test = true, .starting = print_action, .finished = print_failed_step,
+		.arg = test,
+	});
+}
+
+static uint64_t tested_devices(const struct fence_test *test)
+{
+	const struct device *device;
+	uint64_t devices = 0;
+
+	for_each_tested_device(device, test)
+		devices |= DEVICE_BIT(device - test->target->devices);
+	return devices;
 }
 
 static int set_fence_delay_in_nodelist(struct change *change, struct nodelist *nodelist, void *ms)
@@ -368,16 +401,29 @@ static int wait_for_target_restored(const struct fence_test *test)
 			   test->device->storage ? "restore its disk access" : "power it on");
 }
 
-static int restore_power_or_print_hint(struct fence_test *test, const struct device *device)
+/* Do not run the action "on": fence_scsi would register the target's key from this host. */
+static void print_unfence_hint(const struct device *device)
 {
-	if (!device->storage)
-		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
-	/* Do not run the action "on": fence_scsi would register the target's key from this host. */
 	printf("The node is still fenced: its disk access is off (fence agent %s, plug %s).\n"
 	       "If GFS2 is still mounted on the fenced node, reboot that node first.\n"
 	       "To unfence the node, run %s with \"-o on\" on the fenced node.\n",
 	       device->agent, device->plug, device->agent);
-	return VCSCTL_OK;
+}
+
+/*
+ * Some BMCs turn "off" into a press of the power button. A healthy node then shuts down, and would
+ * pass the test, but a hung one keeps running. So make the target ignore its button.
+ */
+#define IGNORE_POWER_BUTTON \
+	"! command -v systemd-run >/dev/null || " \
+	"systemd-run --quiet --collect systemd-inhibit --what=handle-power-key " \
+	"--why='vcsctl fence test' sleep 900 && sleep 1"
+
+static void make_target_ignore_power_button(const struct fence_test *test)
+{
+	if (remote_run(test->node, false, IGNORE_POWER_BUTTON))
+		printf("cannot make %s ignore its power button over ssh: check on its console that it loses power without a shutdown\n",
+		       test->label);
 }
 
 /*
@@ -427,21 +473,25 @@ static void remove_provisional_distrust(const struct fence_test *test)
 
 /*
  * Check that the power devices affected only the target, and if so, undo
- * add_provisional_distrust(). @agents_ret is the result of running the fence agents. Returns an
- * exit code.
+ * add_provisional_distrust(). Returns an exit code.
  */
-static int verify_and_trust_power_devices(struct fence_test *test, int agents_ret)
+static int verify_and_trust_power_devices(struct fence_test *test, const struct fence_outcome *off)
 {
+	bool failed = off->result != VCS_FENCE_SUCCESS;
 	/*
 	 * An agent error, such as a failed login, does not show that the device controls the wrong
 	 * host. Keep the device distrusted only if another host went down.
 	 */
-	int ret = agents_ret ? check_other_nodes_unaffected(test, STOPPED_RESPONDING) :
-			       verify_power_fence(test);
+	int ret = failed ? check_other_nodes_unaffected(test, STOPPED_RESPONDING) :
+			   verify_power_fence(test);
 
+	if (!ret && failed && target_liveness_score(test, test->now))
+		fprintf(stderr,
+			"%s is still running. If its device has accepted \"off\", it may only have pressed the power button, which does not stop a hung node: set the button to \"instant off\" in the firmware\n",
+			test->label);
 	if (!ret)
 		remove_provisional_distrust(test);
-	return ret ?: agents_ret;
+	return failed ? VCSCTL_ERROR : ret;
 }
 
 /*
@@ -451,29 +501,29 @@ static int verify_and_trust_power_devices(struct fence_test *test, int agents_re
  */
 static int fence_and_restore_target(struct fence_test *test)
 {
-	const struct device *device, *last = NULL;
-	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
+	int ret, restore_ret = VCSCTL_OK;
+	const struct device *device;
+	struct fence_outcome off;
 	uint64_t begin;
 
+	if (!test->device->storage)
+		make_target_ignore_power_button(test);
 	/* Ignore signals, because an interruption would leave the node powered off. */
 	vcsctl_set_termination_handler(SIG_IGN);
 	add_provisional_distrust(test);
 	begin = now_ms();
-	for_each_tested_device(device, test) {
-		last = device;
-		ret = run_agent(test, device,
-				target_fence_action(test->target, device - test->target->devices));
-		if (ret)
-			break;
-	}
+	off = run_devices(test, FENCE_OFF, tested_devices(test));
 	test->took_ms = now_ms() - begin;
-	if (test->device->storage)
-		ret = ret ?: verify_storage_fence(test);
-	else
-		ret = verify_and_trust_power_devices(test, ret);
-	for_each_tested_device(device, test)
-		if (device <= last)
-			restore_ret = restore_power_or_print_hint(test, device) ?: restore_ret;
+	if (test->device->storage) {
+		ret = off.result == VCS_FENCE_STORAGE ? verify_storage_fence(test) : VCSCTL_ERROR;
+		for_each_tested_device(device, test)
+			if (off.devices & DEVICE_BIT(device - test->target->devices))
+				print_unfence_hint(device);
+	} else {
+		ret = verify_and_trust_power_devices(test, &off);
+		if (run_devices(test, FENCE_ON, off.devices).result != VCS_FENCE_SUCCESS)
+			restore_ret = VCSCTL_ERROR;
+	}
 	vcsctl_set_termination_handler(SIG_DFL);
 	ret = ret ?: restore_ret ?: wait_for_target_restored(test);
 	if (ret)
@@ -495,7 +545,17 @@ static int choose_device_to_test(struct fence_test *test, const char *name)
 	const struct device *device = test->target->devices;
 	time_t when, oldest = 0;
 
+	/* Load the metadata, which tells what can be tested. Errors count once a level is chosen. */
+	fence_run_wait(&(struct fence_order){
+		.verb = FENCE_VALIDATE, .target = test->target, .devices = ALL_DEVICES,
+	});
 	for (; device < test->target->devices + test->target->nr_devices; device++) {
+		if (!fence_test_applies_to(device) && name && !strcmp(name, device->name ?: ""))
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s cannot stop a running node, so it cannot be tested; choose another device",
+					   name);
+		if (!fence_test_applies_to(device))
+			continue;
 		when = fence_test_last_pass_time(test->cluster, test->node->nodeid, device);
 		if (distrust_lookup(test->cluster, test->node->nodeid, device))
 			when = -1;
@@ -504,10 +564,16 @@ static int choose_device_to_test(struct fence_test *test, const char *name)
 		oldest = when;
 		test->device = device;
 	}
+	if (!test->device && !name)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   FENCE_CONF " defines no device that can stop %s while it runs",
+				   test->label);
 	if (!test->device)
 		return vcsctl_fail(VCSCTL_UNKNOWN,
 				   FENCE_CONF " defines no fence device named %s for %s",
 				   name, test->label);
+	if (run_devices(test, FENCE_VALIDATE, tested_devices(test)).result != VCS_FENCE_SUCCESS)
+		return VCSCTL_ERROR;
 	test->liveness = (struct liveness){
 		.ctl = test->ctl, .conf = &test->conf, .self = test->self,
 	};
@@ -638,6 +704,7 @@ static int load_target_devices(struct fence_test *test, bool optional)
 	if (!test->config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	test->target = config_build_target(test->config, test->cluster, test->node->nodeid);
+	target_find_own_keys(test->target, test->config, test->cluster, test->self->nodeid);
 	if (test->target && test->target->duplicate_nodeid)
 		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
 				   conf_format_node_section(&test->conf,

@@ -12,5 +12,7 @@
  * from this node, or 0 if never. Real fencing uses a device whether or not it was tested.
  */
 time_t fence_test_last_pass_time(const char *cluster, uint32_t nodeid, const struct device *device);
+/* Returns false for a device that cannot stop a running node, such as fence_kdump. */
+bool fence_test_applies_to(const struct device *device);
 
 #endif

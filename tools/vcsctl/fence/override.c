@@ -24,8 +24,7 @@
 #include <unistd.h>
 #include "lib/declared_off.h"
 #include "lib/dlm_group.h"
-#include "lib/fence_agent.h"
-#include "lib/fence_distrust.h"
+#include "lib/fence_run.h"
 #include "lib/packet.h"
 #include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
@@ -41,9 +40,6 @@
  */
 #define UNAVAILABLE_DISK_REMEDY \
 	"Run this command on a node that has the disk, or attach the disk. For a shared logical volume, run \"lvchange -ay --lockopt skipvg,skiplv VG/LV\""
-
-/* The exit status of a fence agent for the action "status". */
-enum power_state { POWER_UNKNOWN = -1, POWER_ON = 0, POWER_OFF = 2 };
 
 struct override {
 	struct vcsctl *ctl;
@@ -212,37 +208,22 @@ static int check_nodes_are_not_live_members(const struct override *override)
 	return VCSCTL_OK;
 }
 
-static bool device_is_distrusted(const struct override *override, const struct target *target,
-				 const struct device *device)
+static struct fence_outcome query_devices(const struct override *override,
+					  const struct target *target, uint64_t devices)
 {
-	return distrust_lookup(override->conf.cluster, target->nodeid, device);
+	return fence_run_wait(&(struct fence_order){
+		.verb = FENCE_STATUS, .target = target, .cluster = override->conf.cluster,
+		.devices = devices,
+	});
 }
 
-static enum power_state query_device_power(const struct device *device)
-{
-	struct agent_result result = agent_run(device, "status");
-
-	if (result.end != AGENT_EXITED || (result.code != POWER_ON && result.code != POWER_OFF))
-		return POWER_UNKNOWN;
-	return result.code;
-}
-
-/* Returns the power state of a node, which is "on" if any of its devices reports "on". */
 static enum power_state query_node_power(const struct override *override,
 					 const struct target *target)
 {
-	enum power_state node = POWER_UNKNOWN, state;
-	size_t i;
-
-	for (i = 0; target && i < target->nr_devices && node != POWER_ON; i++) {
-		if (target->devices[i].storage ||
-		    device_is_distrusted(override, target, &target->devices[i]))
-			continue;
-		state = query_device_power(&target->devices[i]);
-		if (state != POWER_UNKNOWN)
-			node = state;
-	}
-	return node;
+	if (!target)
+		return POWER_UNKNOWN;
+	return query_devices(override, target,
+			     target_devices_of_kind(target, FENCE_KIND_POWER)).power;
 }
 
 /*
@@ -290,49 +271,60 @@ static int check_missing_nodes_lack_quorum(const struct override *override)
 				       "Nothing was powered off, because this node is not quorate and the missing nodes might have quorum without it. Run \"vcsctl status\" on the missing nodes. If they are hung, power them off manually");
 }
 
-/* Run the "off" action of a device, never "reboot" or "on". Returns the resulting power state. */
-static enum power_state fence_with_device(const struct override *override,
-					  const struct target *target, size_t index)
-{
-	const struct device *device = &target->devices[index];
-	char text[2 * AGENT_TEXT_MAX];
-	struct agent_result result;
+struct progress {
+	const char *label;
+	bool line_is_open;
+};
 
-	if (device_is_distrusted(override, target, device)) {
-		fprintf(stderr, "%s: its %s device is NOT used: it " DISTRUST_REASON "\n",
-			override_get_node_label(override, target->nodeid), device->agent);
-		return POWER_UNKNOWN;
-	}
-	fprintf(stderr, "%s: fencing with %s (at most %d s) ... ",
-		override_get_node_label(override, target->nodeid), device->agent, device->timeout);
-	result = agent_run(device, "off");
-	if (result.end == AGENT_EXITED && !result.code)
-		fputs("done\n", stderr);
-	else
-		fprintf(stderr, "failed: %s\n", agent_describe_result(&result, text, sizeof(text)));
-	return query_device_power(device);
+static bool print_fence_start(void *arg, const struct device *device, const char *, int timeout)
+{
+	struct progress *progress = arg;
+
+	fprintf(stderr, "%s: fencing with %s (at most %d s) ... ", progress->label, device->agent,
+		timeout);
+	progress->line_is_open = true;
+	return true;
 }
 
-/* Power off a node with the devices of every fence level. Fails if a device still reports "on". */
+static void print_fence_step(void *arg, const struct fence_step *step)
+{
+	struct progress *progress = arg;
+
+	if (progress->line_is_open)
+		fprintf(stderr, step->ok ? "done\n" : "failed: %s\n", step->text);
+	else
+		fprintf(stderr, "%s: its %s device %s%s %s\n", progress->label, step->device->agent,
+			step->what, *step->what ? "" : "is NOT used:", step->text);
+	progress->line_is_open = false;
+}
+
+/*
+ * Power off a node with every fence level, never with "reboot" or "on". Fails if a device still
+ * reports "on". Only a status query counts as verification, whatever "off" has reported.
+ */
 static int fence_node(struct override *override, size_t index)
 {
 	const struct target *target = override->targets[index];
-	const struct device *device, *still_on = NULL;
-	bool level_off = true, verified = false;
-	enum power_state state;
+	struct progress progress = {
+		.label = override_get_node_label(override, override->nodes[index].nodeid),
+	};
+	const struct device *still_on = NULL;
+	struct fence_outcome outcome;
+	bool verified = false;
 	char evidence[256];
-	size_t i;
 
-	for (i = 0; target && i < target->nr_devices; i++) {
-		device = &target->devices[i];
-		state = fence_with_device(override, target, i);
-		if (state == POWER_ON)
-			still_on = device;
-		level_off &= state == POWER_OFF;
-		if (i + 1 == target->nr_devices || device[1].level != device->level) {
-			verified |= level_off;
-			level_off = true;
-		}
+	for (size_t i = 0; target && i < target->nr_devices; i++) {
+		if (i && target->devices[i].level == target->devices[i - 1].level)
+			continue;
+		outcome = fence_run_wait(&(struct fence_order){
+			.verb = FENCE_OFF, .target = target, .cluster = override->conf.cluster,
+			.devices = target_level_devices(target, i), .starting = print_fence_start,
+			.finished = print_fence_step, .arg = &progress,
+		});
+		if (outcome.power == POWER_UNKNOWN)
+			outcome = query_devices(override, target, target_level_devices(target, i));
+		verified |= outcome.power == POWER_OFF;
+		still_on = outcome.device_on ?: still_on;
 	}
 	override->unverified |= !verified;
 	if (!still_on)
@@ -391,6 +383,7 @@ static int load_fence_devices(struct override *override)
 				override_get_node_label(override, target->nodeid), ambiguity);
 			target_free(target);
 		} else {
+			target_find_own_keys(target, config, conf->cluster, override->self);
 			override->targets[i] = target;
 		}
 	}

@@ -5,19 +5,16 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/fence_distrust.h"
 #include "lib/libc_compat.h"
-#include "lib/record_dirs.h"
 #include "vcsctl/node_name.h"
 #include "test_common.h"
 
@@ -109,49 +106,10 @@ int fence_test_acquire_lock(void)
 	return VCSCTL_OK;
 }
 
-/*
- * The time of the last passed test is stored as the mtime of an empty file, so a partial write is
- * impossible. The file name includes a digest of the device settings, so a device is considered
- * untested again after its settings change.
- */
-
-#define STAMP_DIR STATE_DIR "/fence-tests"
-
-static void format_passed_test_path(char *path, size_t len, const char *cluster,
-				    uint32_t nodeid, uint64_t digest)
-{
-	snprintf(path, len, STAMP_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, digest);
-}
-
-time_t passed_test_timestamp(const char *cluster, uint32_t nodeid, uint64_t digest)
-{
-	char path[128];
-	struct stat st;
-
-	format_passed_test_path(path, sizeof(path), cluster, nodeid, digest);
-	return stat(path, &st) ? 0 : st.st_mtime;
-}
-
-void forget_passed_test(const char *cluster, uint32_t nodeid, uint64_t digest)
-{
-	char path[128];
-
-	format_passed_test_path(path, sizeof(path), cluster, nodeid, digest);
-	unlink(path);
-}
-
 int record_passed_test(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
-	char path[128];
-	int fd;
-
-	mkdir(STATE_DIR, 0755);
-	mkdir(STAMP_DIR, 0700);
-	format_passed_test_path(path, sizeof(path), cluster, nodeid, digest);
-	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0 || futimens(fd, NULL))
-		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",
-				   path, strerror(errno));
-	close(fd);
-	return VCSCTL_OK;
+	if (fence_record_write(cluster, nodeid, digest, time(NULL), 0))
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result in " FENCE_RECORD_DIR ": %s",
+			   strerror(errno));
 }

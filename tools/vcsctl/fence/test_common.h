@@ -3,7 +3,7 @@
 #ifndef VCSCTL_FENCE_TEST_COMMON_H
 #define VCSCTL_FENCE_TEST_COMMON_H
 
-#include <time.h>
+#include "lib/fence_record.h"
 #include "vcsctl/config/conf.h"
 
 #define REMOTE_UNKNOWN		255	/* ssh failed, so the remote exit status is unknown */
@@ -12,13 +12,6 @@
 
 /* Run @command on @node, by ssh unless @is_local. Returns the exit status or REMOTE_UNKNOWN. */
 int remote_run(const struct conf_node *node, bool is_local, const char *command);
-
-/*
- * Returns the time at which @nodeid last passed a fence test run from this node, or 0 if never.
- * @digest identifies the settings of the tested device.
- */
-time_t passed_test_timestamp(const char *cluster, uint32_t nodeid, uint64_t digest);
-void forget_passed_test(const char *cluster, uint32_t nodeid, uint64_t digest);
 
 /* All functions below return a vcsctl exit code. */
 

@@ -1,0 +1,248 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The fence agents of Debian 12 and 13, against the devices of mock_devices.py."""
+
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import textwrap
+
+import pytest
+
+import support
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason='the mocks need namespaces')
+slow = pytest.mark.slow
+
+# The binary fence_kdump of Debian 13 does not run on Debian 12, so that of this machine is used.
+PACKAGES = {'bookworm': ['fence-agents'], 'trixie': [
+    f'fence-agents-{name}' for name in
+    'common apc-snmp azure-arm heuristics-ping ipmilan mpath redfish scsi virsh'.split()]}
+SECRET = 'Tr0ub4dor'
+PDU = '[default]\nagent = /usr/sbin/fence_apc_snmp\noption.ip = 192.0.2.201\nretries = 0\n'
+BMC = ('[default]\nagent = /usr/sbin/fence_ipmilan\nretries = 0\noption.username = fence\n'
+       'option.password = secret\noption.lanplus = 1\noption.power_wait = 0\n')
+SCSI = '[default]\nagent = /usr/sbin/fence_scsi\noption.devices = /dev/null\n'
+
+# Only 192.0.2.200 has virtual machines.
+PROGRAMS = {'ssh': '''#!/bin/sh
+case $* in *192.0.2.200*) export guests='vm-node1 vm-node2 vm-node3' ;; esac
+PS1='[EXPECT]#' TERM=dumb exec bash --noprofile --norc
+''', 'virsh': '''#!/bin/sh
+if [ $1 = list ]; then
+    echo ' Id Name State'
+    for guest in other $guests; do echo " 1 $guest running"; done
+    exit
+fi
+case " $guests " in *" $2 "*) ;; *) echo "error: failed to get domain '$2'"; exit 1 ;; esac
+cd $MOCK_STATE
+case $1 in
+domstate) [ -e off/$2 ] && echo shut off || echo running ;;
+destroy) : >off/$2; echo "$2 off" >>switched ;;
+start) rm off/$2; echo "$2 on" >>switched ;;
+esac
+''', 'ping': '#!/bin/sh\necho 10 transmitted, 10 received\n'}
+
+
+class Devices:
+    def __init__(self, state, pid):
+        self.state, self._pid = state, pid
+
+    def reset(self):
+        for path in *(self.state / 'off').iterdir(), self.state / 'soft-off':
+            path.unlink(missing_ok=True)
+        for name in 'switched', 'syslog':
+            (self.state / name).write_text('')
+
+    def write(self, name, text, mode=0o600):
+        (self.state / name).write_text(text)
+        (self.state / name).chmod(mode)
+        return self.state / name
+
+    def _run(self, *command):
+        return subprocess.run(
+            ['nsenter', '-t', str(self._pid), '--net', '--mount', *command], text=True,
+            env={'PATH': '/usr/sbin:/usr/bin', 'MOCK_STATE': str(self.state),
+                 'PYTHONPYCACHEPREFIX': str(self.state / 'pycache')},
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            timeout=300, check=False)
+
+    def query(self, conf, status):
+        result = self._run(support.BUILD / 'tools/vcs-fenced', '-t', '-c',
+                           self.write('fence.conf', conf))
+        assert result.returncode == status, result.stdout
+        return result.stdout
+
+    def fence(self, conf, result, nodeid=3):
+        output = self._run(support.BUILD / 'unit/fenced/fence_node',
+                           self.write('fence.conf', conf), str(nodeid)).stdout
+        assert f'result: {result}:' in output, output
+        return output
+
+    def switched(self):
+        return (self.state / 'switched').read_text().splitlines()
+
+
+@pytest.fixture(scope='module', params=['bookworm', pytest.param('trixie', marks=slow)])
+def namespace(request, tools, tmp_path_factory):
+    support.make('tests/unit', support.BUILD / 'unit/fenced/fence_node')
+    state, agents = tmp_path_factory.mktemp('devices'), tmp_path_factory.mktemp('agents')
+    for name in PACKAGES[request.param]:
+        for package in support.run(support.SCRIPTS / 'suite-package', request.param, name).split():
+            support.run('dpkg-deb', '-x', package, agents)
+    (agents / 'usr/bin').mkdir(exist_ok=True)
+    for name, text in PROGRAMS.items():
+        (agents / 'usr/bin' / name).write_text(text)
+        (agents / 'usr/bin' / name).chmod(0o755)
+    with subprocess.Popen(
+            ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', sys.executable,
+             pathlib.Path(__file__).with_name('mock_devices.py'), state, agents, '',
+             support.run(support.SCRIPTS / 'guest-root', 'fence')],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as mocks:
+        assert mocks.stdout.readline() == 'ready\n'
+        yield Devices(state, mocks.pid)
+
+
+@pytest.fixture
+def devices(namespace):
+    namespace.reset()
+    return namespace
+
+
+def test_each_outlet_of_a_plug_list_is_off_before_any_is_on(devices):
+    devices.fence(PDU + 'action = reboot\n[node 3]\nplug = 7, 8\n', 'power')
+    assert devices.switched() == [f'192.0.2.201:{outlet} {state}'
+                                  for state in ('off', 'on') for outlet in (7, 8)]
+
+
+def test_outlet_that_does_not_exist_is_no_fence(devices):
+    conf = PDU + '[node 3]\nplug = 17\n'
+    assert 'has no plug "17"' in devices.query(conf, 1)
+    assert 'has no plug "17"' in devices.fence(conf, 'none')
+    devices.write('off/192.0.2.201:7', '')
+    devices.fence(PDU + '[node 3]\nplug = 7\n', 'power')
+
+
+def test_address_of_the_node_overrides_an_inherited_alias(devices):
+    devices.fence(BMC + 'option.ipaddr = 192.0.2.101\n[node 3]\noption.ip = 192.0.2.103\n', 'power')
+    assert devices.switched() == ['192.0.2.103 off']
+
+
+@pytest.mark.parametrize('conf, message', [
+    (PDU + 'option.pcmk_host_map = node3:7\n[node 3]\nplug = 7\n', "Pacemaker's pcmk_host_map"),
+    (PDU + '[node 3]\n', 'needs a plug'),
+    (PDU + '[node 3]\nplug = 7\noption.swich = 2\n', 'has no option "swich"'),
+    (PDU + '[node 3]\nplug = 7,\n', 'empty entry'),
+    (BMC + '[node 3]\noption.ip = 192.0.2.103\noption.ipaddr = 192.0.2.101\n', 'the same option'),
+    (BMC + 'option.ip = 192.0.2.101\n[node 3]\n', 'one host for all nodes'),
+    (BMC + 'option.ip = 192.0.2.101\n[node 3]\nplug = 3\n', 'ignores the plug'),
+    (BMC + '[node 3]\noption.ip = 192.0.2.103\noption.use_sudo = maybe\n', 'expects 0 or 1'),
+    ('[node 3]\nagent = /usr/sbin/fence_sbd\nplug = node3\noption.devices = /dev/null\n',
+     'no sbd daemon'),
+    ('[node 3]\nagent = /usr/sbin/fence_heuristics_ping\noption.ping_targets = 127.0.0.1\n',
+     'a heuristic fences nothing'),
+    (SCSI + 'type = power\n[node 3]\noption.key = a3\n', 'set type = storage'),
+    (SCSI + 'type = storage\n[node 3]\noption.key = a3\n', 'needs option.aptpl'),
+    (SCSI + 'type = storage\noption.aptpl = 1\n[node 3]\n', 'needs option.key'),
+], ids=lambda value: '' if '\n' in value else value)
+def test_device_that_might_not_fence_its_node_is_refused(devices, conf, message):
+    assert message in devices.query(conf, 1)
+    assert message in devices.fence(conf + 'retry_delay = 0\n', 'none')
+    assert not devices.switched()
+
+
+def test_heuristic_does_not_make_a_storage_level_a_power_level(devices):
+    agent = devices.write('switch', '#!/bin/sh\n', 0o700)
+    devices.fence('[device ping]\nagent = /usr/sbin/fence_heuristics_ping\n'
+                  f'option.ping_targets = 127.0.0.1\n[device disk]\nagent = {agent}\n'
+                  'type = storage\n[node 3]\nlevel = ping disk\n', 'storage')
+
+
+def test_off_is_confirmed_by_a_separate_status_query(devices):
+    agent = devices.write('liar', '#!/bin/sh\ngrep -q ^action=off /proc/self/fd/0 || '
+                          'exec fence_apc_snmp\n', 0o700)
+    conf = PDU.replace('/usr/sbin/fence_apc_snmp', str(agent)) + '[node 3]\nplug = 7\n'
+    assert 'is still on' in devices.fence(conf, 'none')
+
+
+def test_agent_that_crashes_is_not_taken_for_one_without_metadata(devices):
+    agent = devices.write('short-of-memory', '#!/bin/sh\ngrep -q ^action=metadata /proc/self/fd/0 '
+                          '&& exec python3 -c "raise MemoryError"\nexec fence_apc_snmp\n', 0o700)
+    devices.fence(PDU.replace('/usr/sbin/fence_apc_snmp', str(agent)) + '[node 3]\n', 'none')
+    assert not devices.switched()
+
+
+@pytest.mark.parametrize('fault', ['option.snmpwalk_path = /nonexistent',
+                                   'option.snmpwalk_path = /bin/false\noption.verbose = 1'])
+@pytest.mark.parametrize('from_script', [False, True])
+def test_password_reaches_no_log(devices, fault, from_script):
+    script = devices.write('password', f'#!/bin/sh\necho {SECRET}\n', 0o700)
+    password = f'password_script = {script}' if from_script else f'password = {SECRET}'
+    output = devices.fence(PDU + 'option.snmp_version = 3\noption.username = fence\n'
+                           f'option.{password}\n{fault}\n'
+                           '[node 3]\nplug = 7\nretries = 1\nretry_delay = 0\n', 'none')
+    syslog = (devices.state / 'syslog').read_text()
+    assert 'attempt 2' in syslog and SECRET not in syslog + output
+
+
+def test_default_timeout_outlasts_the_agents_own(devices):
+    output = devices.fence('[node 3]\nagent = /usr/sbin/fence_azure_arm\nretries = 0\n', 'none')
+    # Three runs, each of which may poll for the agent's default power_timeout of 150 s.
+    assert int(re.search(r'longest attempt: (\d+)', output)[1]) > 3 * 150
+
+
+@slow
+def test_bmc_that_only_presses_the_power_button_is_no_fence(devices):
+    devices.write('soft-off', '')
+    devices.fence(BMC + '[node 3]\noption.ip = 192.0.2.103\noption.power_timeout = 1\n', 'none')
+    assert devices.switched() == ['192.0.2.103 off']
+
+
+@slow
+def test_redfish(devices):
+    devices.fence('[node 3]\nagent = /usr/sbin/fence_redfish\naction = reboot\n'
+                  'option.ip = 192.0.2.103\noption.login = fence\noption.passwd = secret\n'
+                  'option.ssl-insecure = 1\n', 'power')
+    assert devices.switched() == ['192.0.2.103 off', '192.0.2.103 on']
+
+
+@slow
+@pytest.mark.parametrize('level', ['here there', 'there here'])
+def test_level_of_hypervisors_finds_the_guest_on_either(devices, level):
+    conf = ''.join(f'[device {name}]\nagent = /usr/sbin/fence_virsh\noption.ip = {address}\n'
+                   f'option.username = root\noption.identity_file = {devices.write("id", "")}\n'
+                   'option.missing_as_off = 1\noption.power_timeout = 1\noption.retry_on = 0\n'
+                   for name, address in (('here', '192.0.2.200'), ('there', '192.0.2.199')))
+    conf += (f'[node 3]\naction = reboot\nlevel = {level}\n'
+             'here.plug = vm-node3\nthere.plug = vm-node3\n')
+    assert devices.query(conf, 0).count('ok, the node is on') == 2
+    assert 'has no plug' in devices.query(conf.replace('vm-node3', 'vm-typo'), 1)
+    devices.fence(conf, 'power')
+    assert devices.switched() == ['vm-node3 off', 'vm-node3 on']
+
+
+def manual_examples():
+    """Yield each block of the manual that assigns a fence agent to a node."""
+    yield pytest.param((support.TOP / 'packaging/fence.conf.example').read_text(), id='template')
+    for page in sorted((support.TOP / 'Documentation').rglob('*.rst')):
+        blocks = re.finditer(r'^([ \t]+)\[(?:default|device \S+)\]\n(?:\1.*\n|\n)+',
+                             page.read_text(), re.M)
+        for number, block in enumerate(blocks):
+            if 'agent = /usr/sbin/' in block[0] and '[node ' in block[0]:
+                yield pytest.param(textwrap.dedent(block[0]), id=f'{page.stem}-{number}')
+
+
+@slow
+@pytest.mark.parametrize('conf', manual_examples())
+def test_example_in_the_manual(devices, conf):
+    conf = conf.replace('/root/.ssh/fence', str(devices.write('id', '')))
+    if 'type = storage' in conf:
+        # The disks are examined only once the settings are accepted; see also test_fence_scsi.py.
+        assert 'is not a block device' in devices.query(conf, 1)
+        return
+    devices.query(conf, 0)
+    assert not devices.switched()
+    devices.fence(conf, 'power', re.search(r'\[node (\d)', conf)[1])
+    states = [line.split()[1] for line in devices.switched()]
+    assert states in (['off', 'on'], ['off', 'off', 'on', 'on'])

@@ -1,0 +1,359 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Decides what a fence agent is told, and what its success means (safety.rst, S3).
+ *
+ * The ClusterLabs agents ignore an option that they do not know, let the last of two aliases win,
+ * take a boolean of "0" as set, and do not all handle a list of plugs. Each of these can switch off
+ * the wrong machine, so an agent only gets input that has one possible meaning.
+ */
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include "fence_agent.h"
+#include "fence_device.h"
+#include "text.h"
+
+#define ARRAY_END(array)	((array) + sizeof(array) / sizeof(*(array)))
+#define FENCES_NOTHING		"does not stop a node: use a power or storage agent"
+/* The time that an agent gets to start and to log in, on top of its own limits. */
+#define STARTUP_S		20
+
+/* What the metadata of an agent does not reveal. */
+static const struct exception {
+	const char *agent;	/* a shell pattern */
+	const char *refusal;
+	const char *option;	/* if set, @refusal applies only with this boolean option */
+	bool is_heuristic, needs_crash, uses_keys, needs_aptpl;
+	bool takes_plug;	/* although the agent has the option port_as_ip */
+} exceptions[] = {
+	{ "fence_sbd", .refusal =
+	  "reports success even if no sbd daemon runs on the node: use a power or storage agent" },
+	{ "fence_dummy", .refusal = FENCES_NOTHING },
+	{ "fence_compute", .refusal = FENCES_NOTHING },
+	{ "fence_evacuate", .refusal = FENCES_NOTHING },
+	{ "fence_azure_arm", .option = "network_fencing",
+	  .refusal = "leaves the node running with network_fencing: delete that option" },
+	{ "fence_skalar", .option = "graceful",
+	  .refusal = "cannot stop a hung node with graceful: delete that option" },
+	{ "fence_heuristics_*", .is_heuristic = true },
+	{ "fence_kdump", .needs_crash = true },
+	{ "fence_scsi", .uses_keys = true, .needs_aptpl = true },
+	{ "fence_mpath", .uses_keys = true },
+	{ "fence_powerman", .takes_plug = true },
+	{ "fence_vmware", .takes_plug = true },
+};
+
+static const char *agent_name(const struct fence_device *device)
+{
+	return device->metadata->name ?: basename(device->input.agent);
+}
+
+/* A link to an agent reports the name of the link, so the name of the file counts as well. */
+static const struct exception *find_exception(const struct fence_device *device)
+{
+	static const struct exception none;
+	char *file = realpath(device->input.agent, NULL);
+	const struct exception *e;
+
+	for (e = exceptions; e < ARRAY_END(exceptions); e++)
+		if (!fnmatch(e->agent, agent_name(device), 0) ||
+		    (file && !fnmatch(e->agent, basename(file), 0)))
+			break;
+	free(file);
+	return e < ARRAY_END(exceptions) ? e : &none;
+}
+
+__attribute__((format(printf, 2, 3)))
+static void refuse(struct fence_device *device, const char *fmt, ...)
+{
+	va_list ap;
+	int len;
+
+	if (*device->error)
+		return;
+	len = snprintf(device->error, sizeof(device->error), "%.40s ", agent_name(device));
+	va_start(ap, fmt);
+	vsnprintf(device->error + len, sizeof(device->error) - len, fmt, ap);
+	va_end(ap);
+}
+
+/* Returns 1 or 0 for the words that the agents accept, and otherwise -1. */
+static int parse_boolean(const char *value)
+{
+	static const char *const words[] = { "0", "1", "no", "yes", "off", "on", "false", "true" };
+
+	for (const char *const *word = words; value && word < ARRAY_END(words); word++)
+		if (!strcasecmp(value, *word))
+			return (word - words) % 2;
+	return -1;
+}
+
+bool device_treats_missing_as_off(const struct device *conf)
+{
+	for (size_t i = 0; i < conf->nr_options; i++)
+		if (option_names_match(conf->options[i].name, "missing_as_off"))
+			return parse_boolean(conf->options[i].value) == 1;
+	return false;
+}
+
+/* @conf lists the node's own options before the inherited ones, so the first alias wins. */
+static void add_option(struct fence_device *device, const struct device *conf, size_t i)
+{
+	struct option_pair option = conf->options[i];
+	const struct agent_parameter *parameter = agent_find_parameter(device->metadata,
+								       option.name);
+
+	/* A verbose agent logs its command lines and dialogs, passwords included. */
+	if (!strcmp(option.name, "verbose") || option_names_match(option.name, "verbose_level"))
+		return;
+	if (!strncmp(option.name, "pcmk_", 5))
+		refuse(device, "ignores Pacemaker's %s: see vcs-fence.conf(5) for its equivalent",
+		       ini_file_safe_name(option.name));
+	else if (!parameter && device->metadata->name)
+		refuse(device, "has no option \"%s\": see its manual page",
+		       ini_file_safe_name(option.name));
+	for (size_t j = 0; parameter && j < i; j++) {
+		if (agent_find_parameter(device->metadata, conf->options[j].name) != parameter)
+			continue;
+		if (conf->options[j].inherited == option.inherited)
+			refuse(device, "takes %s and %s as the same option: delete one",
+			       conf->options[j].name, option.name);
+		return;
+	}
+	if (parameter && parameter->is_boolean) {
+		if (parse_boolean(option.value) < 0)
+			refuse(device, "expects 0 or 1 for the option %s", option.name);
+		if (!parse_boolean(option.value) && parse_boolean(parameter->fallback) != 1)
+			return;
+	}
+	if (parameter)
+		option.name = parameter->name;
+	device->input.options[device->input.nr_options++] = option;
+}
+
+static const char *option_or_default(const struct fence_device *device, const char *name)
+{
+	const struct agent_parameter *parameter = agent_find_parameter(device->metadata, name);
+
+	return device_get_option(&device->input, name) ?: parameter ? parameter->fallback : NULL;
+}
+
+static uint32_t option_seconds(const struct fence_device *device, const char *name)
+{
+	uint32_t seconds;
+
+	return text_parse_u32(option_or_default(device, name) ?: "", 0, 3600, &seconds) ? seconds :
+											  0;
+}
+
+/* power_timeout counts status queries, with a pause of one second after each. */
+static int default_timeout(const struct fence_device *device)
+{
+	int wait = MAX(2 * option_seconds(device, "power_timeout"),
+		       option_seconds(device, "timeout"));
+
+	return MAX(device->input.timeout, wait + STARTUP_S) + option_seconds(device, "delay");
+}
+
+static void split_plugs(struct fence_device *device, const char *text, const char *separator)
+{
+	char *plug = device->plug_text, *next, *end;
+
+	if (strlen(text) >= sizeof(device->plug_text)) {
+		refuse(device, "has a plug that is too long");
+		return;
+	}
+	strcpy(plug, text);
+	for (device->nr_plugs = 0; plug && device->nr_plugs < DEVICE_PLUGS_MAX; plug = next) {
+		next = *separator ? strstr(plug, separator) : NULL;
+		end = next ?: strchr(plug, '\0');
+		if (next)
+			next += strlen(separator);
+		while (end > plug && end[-1] == ' ')
+			end--;
+		*end = '\0';
+		plug += strspn(plug, " ");
+		if (!*plug)
+			refuse(device, "has an empty entry in its list of plugs");
+		device->plugs[device->nr_plugs++] = plug;
+	}
+	if (plug)
+		refuse(device, "has more than %d plugs for one node", DEVICE_PLUGS_MAX);
+}
+
+static bool has_parameter(const struct fence_device *device, const char *name)
+{
+	return agent_find_parameter(device->metadata, name);
+}
+
+static bool has_address_of_its_own(const struct device *input)
+{
+	for (size_t i = 0; i < input->nr_options; i++)
+		if (!input->options[i].shared && !input->options[i].secret &&
+		    strcmp(input->options[i].name, "username") &&
+		    !strstr(input->options[i].name, "passw"))
+			return true;
+	return false;
+}
+
+static void choose_plugs(struct fence_device *device, const struct device *conf,
+			 const struct exception *exception)
+{
+	const char *separator = option_or_default(device, "plug_separator") ?: ",";
+	struct device *input = &device->input;
+
+	if (!device->metadata->name) {
+		split_plugs(device, conf->plug, separator);
+		return;
+	}
+	/* The agent of a BMC lists a plug, but uses it only in place of the address. */
+	if (has_parameter(device, "plug") &&
+	    (!has_parameter(device, "port_as_ip") || device_get_option(input, "port_as_ip") ||
+	     exception->takes_plug))
+		input->plug_option = has_parameter(device, "port") ? "port" : "plug";
+	else if (has_parameter(device, "port") && !has_parameter(device, "plug"))
+		input->plug_option = "port";
+	else if (has_parameter(device, "nodename"))
+		input->plug_option = "nodename";
+
+	if (conf->has_plug && input->plug_option) {
+		/* fence_kdump takes a list of the node's addresses, and needs only one to match. */
+		split_plugs(device, conf->plug, device->needs_crash ? "" : separator);
+	} else if (conf->has_plug && device->kind != FENCE_KIND_NONE) {
+		refuse(device, "ignores the plug: delete it, and give each node its own option.ip");
+	} else if (has_parameter(device, "nodeid")) {
+		input->plug_option = "nodeid";
+		device->plugs[0] = conf->plug;
+	} else if (input->plug_option) {
+		refuse(device, "needs a plug: set it in [node %s]", conf->plug);
+	} else if (device->kind != FENCE_KIND_NONE && !has_address_of_its_own(input)) {
+		refuse(device, "would fence one host for all nodes: set option.ip in [node %s]",
+		       conf->plug);
+	}
+}
+
+/* Returns the node's reservation key, or 0. fence_mpath also accepts it as the plug. */
+static uint64_t parse_key(const struct device *conf, bool plug_is_key)
+{
+	const char *text = device_get_option(conf, "key") ?:
+			   plug_is_key && conf->has_plug ? conf->plug : "";
+	size_t digits;
+
+	if (!strncasecmp(text, "0x", 2))
+		text += 2;
+	digits = strspn(text, "0123456789abcdefABCDEF");
+	return text[digits] || digits > 16 ? 0 : strtoull(text, NULL, 16);
+}
+
+/* The agents compare keys as text, and would report 0xA1 as off while a1 is registered. */
+static void check_keys(struct fence_device *device, const struct device *conf,
+		       const struct exception *exception)
+{
+	struct device *input = &device->input;
+
+	input->key = parse_key(conf, !exception->needs_aptpl);
+	if (!input->key)
+		refuse(device, "needs option.key for each node, with 1 to 16 hexadecimal digits");
+	if (!device_get_option(input, "devices"))
+		refuse(device, "needs option.devices, the list of the shared disks");
+	if (exception->needs_aptpl && !device_get_option(input, "aptpl"))
+		refuse(device,
+		       "needs option.aptpl = 1, or the array forgets the keys when it loses power");
+	snprintf(device->key, sizeof(device->key), "%" PRIx64, input->key);
+	for (size_t i = 0; i < input->nr_options; i++)
+		if (!strcmp(input->options[i].name, "key"))
+			input->options[i].value = device->key;
+	input->plug_option = "port";
+	device->plugs[0] = device->key;
+}
+
+void fence_device_init(struct fence_device *device, const struct device *conf,
+		       const struct agent_metadata *metadata)
+{
+	static const struct agent_metadata unknown;
+	const struct exception *exception;
+
+	metadata = metadata ?: agent_metadata_lookup(conf->agent) ?: &unknown;
+	*device = (struct fence_device){ .metadata = metadata, .input = *conf, .nr_plugs = 1 };
+	exception = find_exception(device);
+	device->kind = exception->is_heuristic ? FENCE_KIND_NONE :
+		       conf->storage ? FENCE_KIND_STORAGE : FENCE_KIND_POWER;
+	device->has_status = metadata->name ? metadata->has_status : conf->verify;
+	device->needs_crash = exception->needs_crash;
+	device->uses_keys = exception->uses_keys;
+
+	if (exception->refusal && !exception->option)
+		refuse(device, "%s", exception->refusal);
+	if (metadata->name && !metadata->has_off)
+		refuse(device, "has no action \"off\", so it cannot show that a node has stopped");
+	if ((metadata->unfences || exception->uses_keys) && !conf->storage)
+		refuse(device, "does not power off the node: set type = storage");
+	device->input.nr_options = 0;
+	for (size_t i = 0; i < conf->nr_options; i++)
+		add_option(device, conf, i);
+	if (exception->option && device_get_option(&device->input, exception->option))
+		refuse(device, "%s", exception->refusal);
+	if (!conf->has_timeout)
+		device->input.timeout = default_timeout(device);
+	if (device->uses_keys)
+		check_keys(device, conf, exception);
+	else
+		choose_plugs(device, conf, exception);
+}
+
+enum fence_kind device_kind(const struct device *conf)
+{
+	struct fence_device device;
+
+	fence_device_init(&device, conf, NULL);
+	return device.kind;
+}
+
+bool target_level_is_storage(const struct target *target, size_t device)
+{
+	for (size_t i = 0; i < target->nr_devices; i++)
+		if (target->devices[i].level == target->devices[device].level &&
+		    device_kind(&target->devices[i]) == FENCE_KIND_POWER)
+			return false;
+	return true;
+}
+
+uint64_t target_max_attempt_ms(const struct target *target)
+{
+	struct fence_device device;
+	uint64_t ms = 0;
+	size_t runs;
+
+	for (size_t i = 0; i < target->nr_devices; i++) {
+		fence_device_init(&device, &target->devices[i], NULL);
+		runs = device.nr_plugs * (1 + device.has_status + device.metadata->has_list);
+		/* Without stored metadata, allow for asking the agent and for its "status". */
+		if (!agent_metadata_lookup(device.input.agent))
+			runs = 1 + 2 * device.nr_plugs;
+		ms += runs * (device.input.timeout * 1000ULL + 2 * AGENT_GRACE_MS);
+	}
+	return ms;
+}
+
+void target_find_own_keys(struct target *target, const struct config *config, const char *cluster,
+			  uint32_t self)
+{
+	struct target *own = target && self ? config_build_target(config, cluster, self) : NULL;
+	struct fence_device device;
+
+	for (size_t i = 0; own && i < own->nr_devices; i++) {
+		fence_device_init(&device, &own->devices[i], NULL);
+		for (size_t j = 0; j < target->nr_devices; j++) {
+			struct device *other = &target->devices[j];
+
+			if (!strcmp(other->agent, device.input.agent) &&
+			    (!other->own_key ||
+			     !strcmp(other->name ?: "", device.input.name ?: "")))
+				other->own_key = device.input.key;
+		}
+	}
+	target_free(own);
+}

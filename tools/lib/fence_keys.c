@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Preempts the reservation key of a node that fence_scsi or fence_mpath has registered.
+ *
+ * The agents take a missing key for a fence, even if the array has lost its reservation and lets
+ * every host write. fence_scsi also registers the caller's key again first: a fenced node thereby
+ * unfences itself, and since version 4.13 a healthy one has no key for a moment.
+ */
+#include <endian.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+#include "disk_paths.h"
+#include "fence_keys.h"
+#include "file.h"
+#include "scsi_pr.h"
+
+#define PATHS_MAX	256
+#define KEYS_MAX	2047
+
+struct disks {
+	struct path paths[PATHS_MAX];
+	size_t nr;
+};
+
+/* Resolves partitions, logical volumes and multipath devices to SCSI paths. */
+static bool add_paths(struct disks *disks, const char *link)
+{
+	char dir[PATH_MAX], pattern[PATH_MAX + 16], number[16];
+	bool ok = true;
+	glob_t slaves;
+
+	if (!realpath(link, dir))
+		return false;
+	if (file_read_line(number, sizeof(number), "%s/partition", dir))
+		*strrchr(dir, '/') = '\0';
+	snprintf(pattern, sizeof(pattern), "%s/slaves/*", dir);
+	if (glob(pattern, 0, NULL, &slaves))
+		return disks->nr < PATHS_MAX &&
+		       path_init_from_sysfs(&disks->paths[disks->nr++], basename(dir));
+	/* A failed path may have no WWID any more, and one path of a multipath device is enough. */
+	if (file_read_line(number, sizeof(number), "%s/dm/uuid", dir) &&
+	    !strncmp(number, MAP_UUID_PREFIX, strlen(MAP_UUID_PREFIX))) {
+		size_t before = disks->nr;
+
+		for (size_t i = 0; i < slaves.gl_pathc; i++) {
+			size_t nr = disks->nr;
+
+			if (!add_paths(disks, slaves.gl_pathv[i]))
+				disks->nr = nr;
+		}
+		ok = disks->nr > before;
+	} else {
+		for (size_t i = 0; ok && i < slaves.gl_pathc; i++)
+			ok = add_paths(disks, slaves.gl_pathv[i]);
+	}
+	globfree(&slaves);
+	return ok;
+}
+
+static bool find_paths(struct disks *disks, const char *name, bool trust_lio)
+{
+	char link[64];
+	struct stat st;
+
+	disks->nr = 0;
+	if (stat(name, &st) || !S_ISBLK(st.st_mode)) {
+		dprintf(2, "%s is not a block device: correct option.devices\n", name);
+		return false;
+	}
+	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(st.st_rdev), minor(st.st_rdev));
+	if (!add_paths(disks, link)) {
+		dprintf(2, "%s is not on SCSI disks, or they are offline\n", name);
+		return false;
+	}
+	for (size_t i = 0; !trust_lio && i < disks->nr; i++) {
+		if (scsi_disk_is_lio(disks->paths[i].name, disks->paths[i].wwid)) {
+			dprintf(2, "%s is on a Linux LIO target, %s\n", name,
+				"which completes writes after a fence: see trust_lio in vcs-fence.conf(5)");
+			return false;
+		}
+	}
+	return true;
+}
+
+struct registrations {
+	bool has_own_key, has_victim;
+	uint8_t type;		/* 0 if the disk has no reservation */
+};
+
+static bool read_registrations(int fd, const struct device *device, struct registrations *found)
+{
+	/* The replies to READ KEYS and READ RESERVATION, SPC-4 6.15.2 and 6.15.3. */
+	struct {
+		uint32_t generation, len;
+		uint64_t keys[KEYS_MAX];
+	} list;
+	struct {
+		uint32_t generation, len;
+		uint8_t key[8], obsolete[5], scope_and_type, unused[2];
+	} reservation;
+	int len = scsi_pr_in(fd, SCSI_PR_READ_KEYS, &list, sizeof(list));
+
+	if (len < 8 || be32toh(list.len) > (uint32_t)len - 8 ||
+	    scsi_pr_in(fd, SCSI_PR_READ_RESERVATION, &reservation, sizeof(reservation)) < 8)
+		return false;
+	*found = (struct registrations){
+		.type = reservation.len ? reservation.scope_and_type & 0x0f : 0,
+	};
+	for (size_t i = 0; i < be32toh(list.len) / sizeof(*list.keys); i++) {
+		found->has_own_key |= be64toh(list.keys[i]) == device->own_key;
+		found->has_victim |= be64toh(list.keys[i]) == device->key;
+	}
+	return true;
+}
+
+/* Returns NULL if the node can no longer write to the disk (safety.rst, S3), or else the reason. */
+static const char *preempt_on_path(int fd, const struct device *device)
+{
+	struct registrations found;
+
+	for (bool preempted = false;; preempted = true) {
+		if (fd < 0 || !read_registrations(fd, device, &found))
+			return "cannot read the reservation keys";
+		if (!found.has_own_key)
+			return "this node's own key is not registered: the node has been fenced, or the array has lost its keys";
+		if (found.type != SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS &&
+		    found.type != SCSI_PR_WRITE_EXCLUSIVE_ALL)
+			return "no reservation keeps a host without a key from writing";
+		if (!found.has_victim)
+			return NULL;
+		if (preempted)
+			return "the key is still registered after it was preempted";
+		if (scsi_pr_out(fd, &(struct scsi_pr_out){
+				.action = SCSI_PR_PREEMPT_AND_ABORT, .type = found.type,
+				.key = device->own_key, .action_key = device->key }))
+			return "the array refused to preempt the key";
+	}
+}
+
+/* Each disk needs one path that works. */
+static bool preempt_on_disks(struct disks *disks, const char *name, const struct device *device)
+{
+	struct path *end = disks->paths + disks->nr;
+
+	for (const struct path *disk = disks->paths; disk < end; disk++) {
+		const char *error = "";
+		const struct path *path = disks->paths;
+
+		while (strcmp(path->wwid, disk->wwid))
+			path++;
+		if (path != disk)
+			continue;
+		for (; error && path < end; path++) {
+			if (strcmp(path->wwid, disk->wwid))
+				continue;
+			int fd = scsi_pr_open(path->name);
+
+			error = preempt_on_path(fd, device);
+			close(fd);
+		}
+		if (error) {
+			dprintf(2, "%s: %s\n", name, error);
+			return false;
+		}
+	}
+	return true;
+}
+
+static int visit_disks(const struct device *device, bool preempt)
+{
+	char *names = strdupa(device_get_option(device, "devices")), *rest;
+	static struct disks disks;
+	int status = 1;
+
+	for (char *name = strtok_r(names, ", \t", &rest); name;
+	     name = strtok_r(NULL, ", \t", &rest)) {
+		if (!find_paths(&disks, name, device->trust_lio == 1) ||
+		    (preempt && !preempt_on_disks(&disks, name, device)))
+			return 1;
+		status = 0;
+	}
+	if (status)
+		dprintf(2, "option.devices lists no disk\n");
+	return status;
+}
+
+int fence_keys_check_disks(const struct device *device)
+{
+	return visit_disks(device, false);
+}
+
+int fence_keys_preempt(const struct device *device)
+{
+	if (device->own_key && device->own_key != device->key)
+		return visit_disks(device, true);
+	dprintf(2, "this node needs a reservation key of its own for the same agent\n");
+	return 1;
+}
