@@ -26,7 +26,7 @@ static void rejected_group_join_is_logged_once_and_retried(void **state)
 	for (int attempt = 0; attempt < 2; attempt++) {
 		fake_reset();
 		fake_set_responder(reply_that_group_is_full);
-		announce_distrust(loop, "alpha", "record");
+		announce(loop, "alpha", "record");
 		assert_true(fake_nr_sent());
 		assert_null(announcements->listener);
 		assert_int_equal(nr_errors, 1);

@@ -6,6 +6,7 @@
 #include "vcs-fenced/fenced.h"
 
 static struct loop *loop;
+static struct target *target;
 
 static bool is_pending(void *, const struct vcs_fence_request *)
 {
@@ -25,6 +26,7 @@ static void report(void *, enum vcs_fence_result result, const char *text)
 {
 	printf("result: %s: %s\n", result == VCS_FENCE_SUCCESS ? "power" :
 	       result == VCS_FENCE_STORAGE ? "storage" : "none", text);
+	printf("longest attempt: %u s\n", (unsigned int)(target_max_attempt_ms(target) / 1000));
 }
 
 static void destroyed(void *)
@@ -41,7 +43,6 @@ int main(int argc, char **argv)
 	struct vcs_fence_request request = { .cluster = "fence-node-test" };
 	char error[CONFIG_ERROR_MAX] = "usage: fence_node FILE NODEID";
 	struct config *config = argc == 3 ? config_load(argv[1], error) : NULL;
-	struct target *target;
 
 	if (!config)
 		errx(1, "%s", error);
@@ -54,6 +55,5 @@ int main(int argc, char **argv)
 	loop = loop_new();
 	job_start(loop, &request, target, &ops, NULL);
 	loop_run(loop);
-	printf("longest attempt: %u s\n", (unsigned int)(target_max_attempt_ms(target) / 1000));
 	return 0;
 }

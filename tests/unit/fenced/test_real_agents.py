@@ -195,7 +195,7 @@ def test_default_timeout_outlasts_the_agents_own(devices):
 @slow
 def test_bmc_that_only_presses_the_power_button_is_no_fence(devices):
     devices.write('soft-off', '')
-    devices.fence(BMC + '[node 3]\noption.ip = 192.0.2.103\noption.power_timeout = 1\n', 'none')
+    devices.fence(BMC + '[node 3]\noption.ip = 192.0.2.103\noption.power_timeout = 8\n', 'none')
     assert devices.switched() == ['192.0.2.103 off']
 
 

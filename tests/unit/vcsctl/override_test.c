@@ -479,7 +479,9 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	return unlink("fence.conf") || rmdir(directory);
+	unlink("runs");
+	unlink("held");
+	return unlink("left") || unlink("right") || unlink("fence.conf") || rmdir(directory);
 }
 
 #define TEST(name) cmocka_unit_test_setup(name, reset_cluster)
