@@ -28,7 +28,7 @@ ifeq ($(filter clean uninstall,$(MAKECMDGOALS)),)
 if_installed = $(shell $(PKG_CONFIG) --exists $(1) && echo $(1))
 has_corosync := $(call if_installed,libcpg libquorum libcmap libcfg)
 has_libvirt := $(call if_installed,libvirt libxml-2.0)
-packages := libnl-3.0 libnl-genl-3.0 jansson libsystemd mount zlib \
+packages := libnl-3.0 libnl-genl-3.0 jansson expat libsystemd mount zlib \
 	$(has_corosync) $(has_libvirt)
 # gnu2x selects C23. Unlike gnu23, that spelling also works with GCC 12 of Debian 12.
 flags := -std=gnu2x -Wall -Wextra -Wmissing-prototypes -Werror -D_GNU_SOURCE -MMD -MP \

@@ -28,7 +28,7 @@ $(unit_objects): $(unit)/%.o: %.c | $(exported)
 	@mkdir -p $(@D)
 	$(call run,CC,$(compile) $(test_flags))
 
-$(addprefix $(unit)/,$(tests)): %: %.o $(libraries)
+$(addprefix $(unit)/,$(tests) fenced/fence_node): %: %.o $(libraries)
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) $(extra) -o $@ $(filter %.o,$^) \
 		$(filter $(unit)/%.a,$^) $(libraries) $(call wrap,$(mocked)) \
 		$(ldlibs) -lcmocka)
@@ -37,7 +37,7 @@ $(programs:%=$(unit)/%.a): $$(call objects_in,tools/$$(basename $$(@F)))
 $(unit)/vcs-corosyncd.a: $(cman_objects)
 $(call tests_of,corosyncd): $(unit)/vcs-corosyncd.a
 $(call tests_of,dlmd): $(unit)/vcs-dlmd.a
-$(call tests_of,fenced): $(unit)/vcs-fenced.a
+$(call tests_of,fenced) $(unit)/fenced/fence_node: $(unit)/vcs-fenced.a
 $(call tests_of,guard): $(unit)/vcs-gfs2-guard.a
 $(call tests_of,guestd): $(unit)/vcs-guestd.a
 $(call tests_of,pathd): $(unit)/vcs-pathd.a
@@ -59,7 +59,7 @@ $(netlink_tests): mocked += send recvfrom
 
 $(unit)/fenced/agent_test: mocked += kill distrust_lookup
 $(unit)/fenced/config_test: mocked += lstat
-$(unit)/fenced/device_monitor_test: mocked += agent_start_background distrust_lookup \
+$(unit)/fenced/device_monitor_test: mocked += fence_run_start distrust_lookup \
 	target_free file_read_line
 $(unit)/fenced/distrust_share_test: mocked += log_text
 $(unit)/fenced/distrust_test: mocked += file_sync
@@ -86,7 +86,7 @@ $(unit)/vcsctl/membership_test: mocked += bootstrap_record_check modules_are_ins
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster_raw nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \
-	agent_run declared_off_hold declared_off_add
+	declared_off_hold declared_off_add
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_and_fence override_verify_single_node_join next_kernel_without_modules
 $(unit)/vcsctl/patched_modules_test: mocked += geteuid glob uname check_report \

@@ -10,13 +10,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/file.h"
+#include "lib/scsi_pr.h"
 #include "multipath.h"
 #include "setup_check.h"
 #include "transport.h"
-
-/* Appliances based on LIO change the vendor name, but many keep LIO's IEEE company ID. */
-#define LIO_VENDOR	"LIO-ORG"
-#define LIO_WWID_PREFIX	"naa.6001405"
 
 #define UDEV_RULES	"61-vcs-reserve.rules"
 
@@ -92,15 +89,6 @@ static bool udev_rules_are_enabled(void)
 	return false;
 }
 
-static bool path_is_on_lio_target(const struct path *path)
-{
-	char vendor[sizeof(LIO_VENDOR)];
-
-	file_read_line(vendor, sizeof(vendor), "/sys/block/%s/device/vendor", path->name);
-	return !strcmp(vendor, LIO_VENDOR) ||
-	       !strncmp(path->wwid, LIO_WWID_PREFIX, strlen(LIO_WWID_PREFIX));
-}
-
 static const char *find_multipathing_problem(const struct path_list *paths)
 {
 	char map[PATH_NAME_SIZE], policy[32];
@@ -135,7 +123,7 @@ const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct p
 	}
 	if (!paths->nr)
 		return "disk not found on this host; check the login to the storage target";
-	if (path_is_on_lio_target(paths->paths) && !trust_lio)
+	if (scsi_disk_is_lio(paths->paths->name, paths->paths->wwid) && !trust_lio)
 		return "LIO targets do not abort the writes of a fenced node; see vcs-pathd(8)";
 	problem = find_multipathing_problem(paths);
 	if (problem)

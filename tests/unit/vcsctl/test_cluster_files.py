@@ -86,7 +86,7 @@ def test_check_describes_a_valid_cluster(check):
     output = check(NODE_2)
     assert f'2 nodes, this host is {os.uname().nodename} (ID 1)' in output
     assert ('WARN  node 2    fence device: ok, the node is on; '
-            'never tested from this node, run "vcsctl fence test 2"') in output
+            'never tested, run "vcsctl fence test 2"') in output
     assert 'WARN  fencing   vcs-fenced is not running' in output
     assert ('WARN  config    could not compare with node 2: no reply' in output or
             'WARN  config    not compared with the other nodes' in output)
@@ -115,10 +115,8 @@ def test_check_refuses_a_witness_with_reservations(check, shell):
         check('[node 2]\nwitness = 1\n')
 
 
-def test_check_shows_the_verbose_error_of_an_agent(check, write):
-    # The ClusterLabs agents print the cause of a failure only with verbose=1.
-    agent = write('agent', '#!/bin/sh\ngrep -q verbose=1 && echo "ERROR: password invalid"\n'
-                  'exit 1\n')
+def test_check_shows_the_error_of_an_agent(check, write):
+    agent = write('agent', '#!/bin/sh\necho "ERROR: password invalid"\nexit 1\n')
     assert 'FAIL  node 2    fence device: exit 1: ERROR: password invalid;' in check(
         f'[node 2]\nagent = {agent}\noption.password = x\n')
 

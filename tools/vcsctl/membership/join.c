@@ -11,8 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/fence_agent.h"
-#include "lib/fence_conf.h"
+#include "lib/fence_run.h"
 #include "lib/file.h"
 #include "lib/state_version.h"
 #include "lib/virtual_host.h"
@@ -104,20 +103,12 @@ static void add_fence_options(const struct vcsctl *ctl, struct join_request *joi
 		join_add_options(ctl, join, "unfence_agent=1");
 }
 
-static int unfence_with_device(const struct device *device)
+static void report_unfence_step(void *, const struct fence_step *step)
 {
-	char failure[CONFIG_ERROR_MAX];
-	struct agent_result result;
-
-	if (device_files_writable_only_by_root(device, failure, sizeof(failure))) {
-		result = agent_run(device, "on");
-		if (result.end == AGENT_EXITED && !result.code)
-			return VCSCTL_OK;
-		agent_describe_result(&result, failure, sizeof(failure));
-	}
-	return vcsctl_fail(VCSCTL_ERROR,
-			   "unfencing with %s failed: %s; this node is a member, but cannot mount GFS2 until this command is run again and succeeds",
-			   device->agent, failure);
+	if (!step->ok)
+		vcsctl_fail(VCSCTL_ERROR,
+			    "unfencing with %s failed: %s; this node is a member, but cannot mount GFS2 until this command is run again and succeeds",
+			    step->device->agent, step->text);
 }
 
 static int unfence_with_all_devices(const struct join_request *join, uint32_t nodeid)
@@ -126,14 +117,15 @@ static int unfence_with_all_devices(const struct join_request *join, uint32_t no
 	struct config *config = config_load(get_fence_conf_path(join), error);
 	struct target *target;
 	int ret = VCSCTL_OK;
-	size_t i;
 
 	if (!config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	target = config_build_target(config, join->cluster, nodeid);
-	for (i = 0; !ret && target && i < target->nr_devices; i++)
-		if (target->devices[i].storage > 0)
-			ret = unfence_with_device(&target->devices[i]);
+	if (target && fence_run_wait(&(struct fence_order){
+			.verb = FENCE_ON, .target = target, .finished = report_unfence_step,
+			.devices = target_devices_of_kind(target, FENCE_KIND_STORAGE),
+		}).result != VCS_FENCE_SUCCESS)
+		ret = VCSCTL_ERROR;
 	target_free(target);
 	config_free(config);
 	return ret;

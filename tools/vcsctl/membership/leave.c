@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "lib/fence_distrust.h"
+#include "lib/fence_record.h"
 #include "vcsctl/vcsctl.h"
 
 #define LEAVE_TIMEOUT_S	30
@@ -41,7 +42,9 @@ static bool fence_daemon_is_in_distrust_group(struct vcsctl *ctl, const char *cl
 
 	json_array_foreach(listeners, i, listener)
 		found |= !strncmp(vcs_json_str(listener, "listener"), DISTRUST_GROUP_PREFIX,
-				  strlen(DISTRUST_GROUP_PREFIX));
+				  strlen(DISTRUST_GROUP_PREFIX)) ||
+			 !strncmp(vcs_json_str(listener, "listener"), FENCE_RECORD_GROUP_PREFIX,
+				  strlen(FENCE_RECORD_GROUP_PREFIX));
 	json_decref(listeners);
 	return found;
 }

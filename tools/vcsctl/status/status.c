@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "../../../include/vcs_join_rules.h"
+#include "lib/fence_conf.h"
 #include "lib/file.h"
 #include "lib/guestd_client.h"
 #include "lib/text.h"
@@ -294,6 +295,20 @@ static int status_show_all(struct vcsctl *ctl, bool verbose)
 	return ret;
 }
 
+/* A cluster that cannot fence looks healthy until a node fails, so do not exit with 0. */
+static int fail_if_fence_conf_is_invalid(void)
+{
+	static const char path[] = CONF_DIR "/fence.conf";
+	char error[CONFIG_ERROR_MAX] = "";
+	struct config *config = access(path, R_OK) ? NULL : config_load(path, error);
+
+	if (config || !*error)
+		file_read_line(error, sizeof(error), FENCE_CONF_ERROR_FILE);
+	config_free(config);
+	fflush(stdout);
+	return *error ? vcsctl_fail(VCSCTL_ERROR, "fencing is NOT ready: %s", error) : VCSCTL_OK;
+}
+
 static int status_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
@@ -301,12 +316,15 @@ static int status_main(struct vcsctl *ctl, int argc, char **argv)
 		{ 0 }
 	};
 	bool verbose = false;
+	int ret, fencing;
 
 	while (vcsctl_getopt(ctl, argc, argv, "v", options) != -1)
 		verbose = true;
 	vcsctl_reject_extra_args(ctl, argc, argv, 1);
-	return optind < argc ? status_show_one(ctl, argv[optind], verbose) :
-			       status_show_all(ctl, verbose);
+	ret = optind < argc ? status_show_one(ctl, argv[optind], verbose) :
+			      status_show_all(ctl, verbose);
+	fencing = fail_if_fence_conf_is_invalid();
+	return ret ?: fencing;
 }
 
 const struct vcsctl_cmd cmd_status = {
