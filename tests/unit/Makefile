@@ -41,6 +41,7 @@ $(call tests_of,fenced) $(unit)/fenced/fence_node: $(unit)/vcs-fenced.a
 $(call tests_of,guard): $(unit)/vcs-gfs2-guard.a
 $(call tests_of,guestd): $(unit)/vcs-guestd.a
 $(call tests_of,pathd): $(unit)/vcs-pathd.a
+$(call tests_of,upgrade): $(unit)/vcs-upgrade.a
 $(call tests_of,vcsctl): $(unit)/vcsctl.a
 $(call tests_of,watchdogd): $(unit)/vcs-watchdogd.a
 $(unit)/dlmd/connectivity_test $(unit)/lib/text_test: $(unit)/vcsctl.a

@@ -117,60 +117,6 @@ char *convert_fence_conf(const char *text)
 	return converted;
 }
 
-/* Returns true if today's syntax refuses @value, because it is unclear what belongs to it. */
-static bool is_ambiguous(const char *value, size_t len)
-{
-	regmatch_t match[3];
-
-	if (!len)
-		return false;
-	char *text = copy_text(value);
-
-	text[len] = '\0';
-	bool ambiguous = find(text, "^[\"']|(^#[ \t])|[ \t]#|^[^ -~]|[^ -~]$", match);
-
-	free(text);
-	return ambiguous;
-}
-
-/*
- * Until 1.0.0-rc1, a value ended only at a blank and a semicolon, and kept its quotes. A literal
- * value takes the whole line, so a comment moves to the line above.
- */
-char *convert_ambiguous_values(const char *text)
-{
-	static const char key[] =
-		"^(clusters|(" NAME "\\.)?(plug|(option|secret)\\." NAME "))" ASSIGN;
-	regmatch_t match[3], end[3];
-	char *converted = NULL;
-	size_t size;
-	FILE *out = open_memstream(&converted, &size);
-
-	while (out && find(text, key, match)) {
-		const char *line = text + match[0].rm_so, *value = text + match[0].rm_eo;
-
-		/* Start at the preceding character, because a comment may replace the value. */
-		find(value - 1, "[ \t]+(;.*)|[ \t\r]*$", end);
-		size_t len = end[0].rm_so ? end[0].rm_so - 1 : 0;
-		const char *next = strchrnul(value, '\n');
-
-		if (is_ambiguous(value, len)) {
-			fwrite(text, 1, line - text, out);
-			if (end[1].rm_so >= 0)
-				fprintf(out, "%.*s\n", (int)(end[1].rm_eo - end[1].rm_so),
-					value - 1 + end[1].rm_so);
-			fprintf(out, "%.*s (literal) = %.*s",
-				(int)(match[1].rm_eo - match[1].rm_so), line, (int)len, value);
-		} else {
-			fwrite(text, 1, next - text, out);
-		}
-		text = next;
-	}
-	if (!out || fputs(text, out) < 0 || fclose(out))
-		errx(1, "out of memory");
-	return converted;
-}
-
 /*
  * The encoding has not changed. However, the user data may hold sections of fence.conf for a node
  * that was down during the last change. That data is JSON, and only a checksum follows it. The

@@ -10,8 +10,6 @@
 
 [[nodiscard]] char *convert_cluster_conf(const char *text);
 [[nodiscard]] char *convert_fence_conf(const char *text);
-/* For fence.conf up to 1.0.0-rc1. In a later file, this would hide a mistake from its writer. */
-[[nodiscard]] char *convert_ambiguous_values(const char *text);
 /* Turns NAME.table into NAME.nodelist, in place. */
 void convert_nodelist(char *blob, size_t len);
 /* Turns NAME.complete into NAME.bootstrapped. Returns NULL if @text lacks a node of @conf. */

@@ -23,6 +23,7 @@
 #include "lib/record_dirs.h"
 #include "lib/state_version.h"
 #include "convert.h"
+#include "ini_upgrade.h"
 
 #define CONF_SUFFIX	".conf"
 #define ORIGINAL_SUFFIX	".orig"
@@ -120,6 +121,13 @@ static void upgrade_conf(const char *name, char *(*convert)(const char *text))
 	if (text && strlen(text) == len) {
 		char *converted = convert(text);
 
+		/* The version is recorded last, so only files of an earlier release lack it. */
+		if (!exists(version_file.text)) {
+			char *renamed = converted;
+
+			converted = ini_upgrade_ambiguous_values(renamed);
+			free(renamed);
+		}
 		if (strcmp(text, converted)) {
 			struct path original = save_original(path.text, text, len);
 
@@ -180,19 +188,6 @@ static void upgrade_cluster(const char *name)
 	}
 }
 
-/* The version is recorded last, so it is missing only if the files are from an earlier release. */
-static char *convert_fence_conf_fully(const char *text)
-{
-	char *renamed = convert_fence_conf(text);
-
-	if (exists(version_file.text))
-		return renamed;
-	char *converted = convert_ambiguous_values(renamed);
-
-	free(renamed);
-	return converted;
-}
-
 static void upgrade_conf_files(void)
 {
 	struct dirent **entries;
@@ -209,7 +204,7 @@ static void upgrade_conf_files(void)
 		if (strcmp(name, "fence"))
 			upgrade_cluster(name);
 		else
-			upgrade_conf(name, convert_fence_conf_fully);
+			upgrade_conf(name, convert_fence_conf);
 	}
 }
 

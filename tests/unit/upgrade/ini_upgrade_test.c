@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/ini_file.h"
-#include "lib/ini_upgrade.h"
+#include "vcs-upgrade/ini_upgrade.h"
 #include "test.h"
 
 static char last_value[INI_LINE_MAX + 1];

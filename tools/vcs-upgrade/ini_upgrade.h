@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Conversion of the line syntax of VCS 1.0.0-rc1 and earlier. */
-#ifndef LIB_INI_UPGRADE_H
-#define LIB_INI_UPGRADE_H
+#ifndef UPGRADE_INI_UPGRADE_H
+#define UPGRADE_INI_UPGRADE_H
 
 /*
  * Returns a copy of a NAME.conf or fence.conf in which each line that is now refused as ambiguous
