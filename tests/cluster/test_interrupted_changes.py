@@ -92,7 +92,7 @@ def test_change_just_after_the_peer_has_failed_is_refused(lab, command):
     cluster = configuration.start_cluster(lab)
     lab.hosts[2].kill()
     lab.sleep(0.3)
-    cluster[1].vcsctl_must_fail(command, 'both nodes of lab are needed')
+    cluster[1].vcsctl_must_fail(command, message='both nodes of lab are needed')
     configuration.wait_output(lab.hosts[1], 'status', 'member, quorate', 15)
 
 

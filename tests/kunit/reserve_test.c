@@ -600,6 +600,7 @@ static void full_array_is_reported_during_and_after_join(struct kunit *test)
 	new_path.present = true;
 	new_path.in_multipath = true;
 	join_cluster();
+	run_for(2 * WAIT_MS);
 	KUNIT_EXPECT_FALSE(test, world.unfenced);
 	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(world.text, "no room"), "%s", world.text);
 	new_path.in_multipath = false;

@@ -29,8 +29,9 @@ class Model:
     @staticmethod
     def _require_success(result):
         if result.returncode:
-            # Only the end of the output is shown, so drop the lines of passed cases.
+            # Only the end of the output is shown, so drop passed cases and repeated lines.
             output = re.sub(r'^ok \S+\n', '', result.stdout, flags=re.MULTILINE)
+            output = re.sub(r'^(.*\n)\1+', r'\1', output, flags=re.MULTILINE)
             pytest.fail(output[-8000:], pytrace=False)
 
     def run_seeds(self, first, count, *options, coverage=False):

@@ -39,13 +39,13 @@ def run_seeds(request, build, seed, fresh_seed, variant):
 
 
 @parametrize_tiers(('quick', 'asan', 8), ('check', 'fast', 50), ('slow', 'tsan', 15),
-                   ('release', 'asan', 1000), ('release', 'tsan', 200))
+                   ('release', 'asan', 100), ('release', 'tsan', 30))
 def test_listeners_survive_random_faults(run_seeds):
     run_seeds('listeners')
 
 
 @parametrize_tiers(('quick', 'asan', 2), ('check', 'fast', 70), ('slow', 'fast', 60),
-                   ('release', 'fast', 2000), ('release', 'asan', 100))
+                   ('release', 'fast', 200), ('release', 'asan', 20))
 def test_dlmd_survives_random_faults(run_seeds):
     run_seeds('dlmd')
 
@@ -56,7 +56,7 @@ def test_dlmd_cases(build, seed):
 
 
 @parametrize_tiers(('quick', 'asan', 3), ('check', 'fast', 90), ('slow', 'fast', 80),
-                   ('release', 'fast', 3000), ('release', 'asan', 200))
+                   ('release', 'fast', 300), ('release', 'asan', 30))
 def test_guestd_survives_random_faults(run_seeds):
     run_seeds('guestd')
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """vcs-upgrade and the packages' scripts, on the files of earlier releases (tests/stored)."""
 
+import re
 import shutil
 
 import pytest
@@ -130,9 +131,9 @@ def test_ambiguous_values_keep_their_meaning_but_only_at_the_upgrade(shell, root
                           b'pdu.plug = \xe2\x80\x9c7')
     install(root, {FENCE_CONF: before})
     shell(UPGRADE)
-    assert (root / FENCE_CONF).read_bytes() == unchanged + (
+    assert re.sub(rb'(?m)^# .* Check it.\n', b'', (root / FENCE_CONF).read_bytes()) == unchanged + (
         b'; quoted\nsecret.password (literal) = "a b"\npdu.option.x (literal) = a #b\n'
-        b'pdu.plug (literal) = \xe2\x80\x9c7')
+        b'pdu.plug (literal) = \xe2\x80\x9c7\n')
     (root / FENCE_CONF).write_bytes(before)
     assert shell(UPGRADE) == ''
 

@@ -32,7 +32,7 @@ struct vcs_listener {
 	struct process *process;
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	struct sock sock;
-	struct file file;		/* readable when a callback is pending */
+	struct sim_file file;		/* readable when a callback is pending */
 	int fd;
 	u64 cookie, timeout_ns, last_call, outbox_full_until;
 	struct vcs_listener_ops ops;
@@ -54,7 +54,7 @@ struct libvcs_rejection libvcs_rejection;
 static const struct vcs_error error = { ENOBUFS, "", "the call has failed" };
 static struct vcs_listener *listeners[PORTS_MAX];	/* indexed by port; never freed */
 static u32 nr_listeners;
-static struct file *event_files[CLUSTER_NODES_MAX];
+static struct sim_file *event_files[CLUSTER_NODES_MAX];
 
 /* Evaluates @call, a call into the core, as if it were a system call. */
 #define in_kernel(call) \
@@ -74,7 +74,7 @@ static void detach_closed_clients(void *unused)
 	vcs_users_detach_closed_clients();
 }
 
-static void release_socket(struct file *file)
+static void release_socket(struct sim_file *file)
 {
 	container_of(file, struct vcs_listener, file)->sock.dead = true;
 	task_spawn_kernel("close socket", detach_closed_clients, NULL);
@@ -344,7 +344,7 @@ struct vcs_message {
 struct vcs_client {
 	enum vcs_cmd cmd;
 	struct vcs_message request, replies[REPLIES_MAX];
-	struct file events;
+	struct sim_file events;
 	int fd;
 };
 

@@ -96,7 +96,7 @@ struct process *process_current(void)
 	return (struct process *)task_current_group();
 }
 
-static void release_file(struct file **slot)
+static void release_file(struct sim_file **slot)
 {
 	if (*slot && (*slot)->release)
 		(*slot)->release(*slot);
@@ -130,7 +130,7 @@ void process_signal(struct process *process, int signo)
 
 /* Descriptors */
 
-int process_install_fd(struct file *file)
+int process_install_fd(struct sim_file *file)
 {
 	struct process *process = process_current();
 	int i = 0;
@@ -141,7 +141,7 @@ int process_install_fd(struct file *file)
 	return FIRST_FD + i;
 }
 
-static struct file *fd_to_file(const struct process *process, int fd)
+static struct sim_file *fd_to_file(const struct process *process, int fd)
 {
 	if (!process->files[fd - FIRST_FD])
 		model_fail("node %u: the daemon uses the closed descriptor %d",
@@ -151,12 +151,12 @@ static struct file *fd_to_file(const struct process *process, int fd)
 
 static bool fd_is_readable(const struct process *process, int fd)
 {
-	const struct file *file = fd < 0 ? NULL : fd_to_file(process, fd);
+	const struct sim_file *file = fd < 0 ? NULL : fd_to_file(process, fd);
 
 	return file && (file->readable ? file->readable(file) : !!file->queue);
 }
 
-void file_queue_datagram(struct file *file, const void *data, size_t len)
+void file_queue_datagram(struct sim_file *file, const void *data, size_t len)
 {
 	struct datagram **tail = &file->queue;
 
@@ -167,7 +167,7 @@ void file_queue_datagram(struct file *file, const void *data, size_t len)
 	memcpy((*tail)->data, data, len);
 }
 
-void file_make_readable(struct file *file)
+void file_make_readable(struct sim_file *file)
 {
 	if (!file->queue)
 		file_queue_datagram(file, &(uint64_t){ 1 }, sizeof(uint64_t));
@@ -175,7 +175,7 @@ void file_make_readable(struct file *file)
 
 ssize_t __wrap_read(int fd, void *data, size_t len)
 {
-	struct file *file = fd_to_file(process_current(), fd);
+	struct sim_file *file = fd_to_file(process_current(), fd);
 	struct datagram *datagram;
 
 	task_random_delay();
@@ -197,7 +197,7 @@ ssize_t __wrap_read(int fd, void *data, size_t len)
 /* A file without a write operation acts as an eventfd. */
 ssize_t __wrap_write(int fd, const void *data, size_t len)
 {
-	struct file *file = fd_to_file(process_current(), fd);
+	struct sim_file *file = fd_to_file(process_current(), fd);
 
 	if (file->write)
 		file->write(file, data);

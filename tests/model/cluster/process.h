@@ -15,13 +15,13 @@
 #define FILES_MAX	16
 
 /* A simulated file. It acts as a datagram queue, unless the optional operations are set. */
-struct file {
+struct sim_file {
 	struct datagram *queue;
 	void *data;
-	bool (*readable)(const struct file *file);
-	ssize_t (*read)(struct file *file, void *data);
-	void (*write)(struct file *file, const void *data);
-	void (*release)(struct file *file);
+	bool (*readable)(const struct sim_file *file);
+	ssize_t (*read)(struct sim_file *file, void *data);
+	void (*write)(struct sim_file *file, const void *data);
+	void (*release)(struct sim_file *file);
 };
 
 struct process {
@@ -29,8 +29,8 @@ struct process {
 	struct cluster_node *node;
 	void *image;			/* for dlsym() */
 	char *argv[6];
-	struct file *files[FILES_MAX];
-	struct file signals;
+	struct sim_file *files[FILES_MAX];
+	struct sim_file signals;
 	void (*on_exit)(struct process *process);
 	uint64_t exec_ns;		/* delay before main(); set after process_start() */
 	bool exited;
@@ -47,13 +47,13 @@ void process_signal(struct process *process, int signo);
 /* Closes the files of @process. Does not return if the caller is a task of @process. */
 void process_exit(struct process *process, int status);
 /* Returns a new descriptor of the current process for @file. */
-int process_install_fd(struct file *file);
+int process_install_fd(struct sim_file *file);
 int __wrap_close(int fd);
 ssize_t __wrap_read(int fd, void *data, size_t len);
 
-void file_queue_datagram(struct file *file, const void *data, size_t len);
+void file_queue_datagram(struct sim_file *file, const void *data, size_t len);
 /* Makes @file readable by queuing an eventfd counter, unless data is already queued. */
-void file_make_readable(struct file *file);
+void file_make_readable(struct sim_file *file);
 void *xcalloc(size_t nr, size_t size);
 
 /* libvcs.c */

@@ -132,16 +132,16 @@ struct group_state lockspace_group_state(unsigned int ls_index)
 
 /* Devices and uevents */
 
-static int open_simulated_file(struct file template)
+static int open_simulated_file(struct sim_file template)
 {
-	struct file *file = xcalloc(1, sizeof(*file));
+	struct sim_file *file = xcalloc(1, sizeof(*file));
 
 	*file = template;
 	file->data = current_node();
 	return process_install_fd(file);
 }
 
-static void release_dlm_monitor(struct file *file)
+static void release_dlm_monitor(struct sim_file *file)
 {
 	dlm_close_monitor(file->data);
 }
@@ -150,17 +150,17 @@ int __wrap_open(const char *path, int flags, ...)
 {
 	task_random_delay();
 	if (!strcmp(path, "/dev/dlm_plock"))
-		return open_simulated_file((struct file){
+		return open_simulated_file((struct sim_file){
 			.readable = plock_dev_readable, .read = plock_dev_read,
 			.write = plock_dev_write,
 		});
 	current_node()->dlm.has_monitor = true;
-	return open_simulated_file((struct file){ .release = release_dlm_monitor });
+	return open_simulated_file((struct sim_file){ .release = release_dlm_monitor });
 }
 
 int __wrap_eventfd(unsigned int count, int flags)
 {
-	return open_simulated_file((struct file){ 0 });
+	return open_simulated_file((struct sim_file){ 0 });
 }
 
 /* The socket for "vcsctl lock list" is not simulated. */
@@ -168,7 +168,7 @@ int __wrap_socket(int domain, int type, int protocol)
 {
 	if (domain != AF_NETLINK)
 		return -1;
-	current_node()->uevents = xcalloc(1, sizeof(struct file));
+	current_node()->uevents = xcalloc(1, sizeof(struct sim_file));
 	return process_install_fd(current_node()->uevents);
 }
 

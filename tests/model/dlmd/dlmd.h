@@ -140,7 +140,7 @@ struct node {
 	struct process *daemon;		/* NULL if vcs-dlmd is not running */
 	uint64_t exec_ns;		/* if not 0, each handover succeeds and takes this long */
 	char fault[32];			/* waiting_for text of the "dlm" listener */
-	struct file *uevents;
+	struct sim_file *uevents;
 	struct dlm dlm;
 	struct gfs2 gfs2[LOCKSPACES];
 };
@@ -223,9 +223,9 @@ void ports_unblock_all(void);
 
 /* locks.c */
 extern uint64_t locks_pause_ns;	/* maximum pause between a program's lock requests */
-bool plock_dev_readable(const struct file *device);
-ssize_t plock_dev_read(struct file *device, void *info);
-void plock_dev_write(struct file *device, const void *data);
+bool plock_dev_readable(const struct sim_file *device);
+ssize_t plock_dev_read(struct sim_file *device, void *info);
+void plock_dev_write(struct sim_file *device, const void *data);
 void lock_programs_start(struct node *node, unsigned int ls_index, struct task_group *tasks);
 void lock_programs_stop(struct node *node, unsigned int ls_index, bool closes);
 void discard_node_plocks(struct node *node);

@@ -45,7 +45,7 @@ static struct request **node_request_queue(const struct node *node)
 	return &requests[node->nodeid - 1];
 }
 
-bool plock_dev_readable(const struct file *device)
+bool plock_dev_readable(const struct sim_file *device)
 {
 	const struct request *request = *node_request_queue(device->data);
 
@@ -76,7 +76,7 @@ static void dequeue_request(struct node *node, const struct request *request)
 		*pos = request->next;
 }
 
-ssize_t plock_dev_read(struct file *device, void *info)
+ssize_t plock_dev_read(struct sim_file *device, void *info)
 {
 	struct node *node = device->data;
 	struct request *request = *node_request_queue(node);
@@ -123,7 +123,7 @@ static bool reply_matches(const struct dlm_plock_info *info, const struct reques
 		 pending->end == info->end && pending->ex == info->ex));
 }
 
-void plock_dev_write(struct file *device, const void *data)
+void plock_dev_write(struct sim_file *device, const void *data)
 {
 	const struct dlm_plock_info *info = data;
 	struct node *node = device->data;

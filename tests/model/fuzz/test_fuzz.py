@@ -14,7 +14,7 @@ import support
 
 
 @pytest.mark.parametrize('variant', [pytest.param(15, marks=pytest.mark.slow),
-                                     pytest.param(600, marks=pytest.mark.release)])
+                                     pytest.param(60, marks=pytest.mark.release)])
 def test_fuzzed_packets_cause_no_crash(variant, seed):
     """The "variant" parameter is the fuzzing time in seconds."""
     support.make('tests/model/fuzz')

@@ -254,7 +254,7 @@ int threads_open_event_pipe(void)
 
 int server_open(void)
 {
-	return process_install_fd(xcalloc(1, sizeof(struct file)));
+	return process_install_fd(xcalloc(1, sizeof(struct sim_file)));
 }
 
 bool events_start(void)

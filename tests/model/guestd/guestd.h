@@ -56,7 +56,7 @@ struct sim_host {
 	struct node *node;		/* daemon state; NULL until it joins the group */
 	const struct node_ops *daemon_ops;	/* the operations that main.c passed in */
 	struct node_ops ops;		/* copy of @daemon_ops that counts messages */
-	struct file *event_pipe;	/* the pipe of tools/vcs-guestd/threads.c */
+	struct sim_file *event_pipe;	/* the pipe of tools/vcs-guestd/threads.c */
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS_MAX];
 	uint64_t event_ms[VMS_MAX];

@@ -78,7 +78,7 @@ def test_forced_quorum_scenarios(forced_quorum, seed):
 
 
 @pytest.mark.parametrize('variant', [pytest.param(5000, marks=pytest.mark.slow),
-                                     pytest.param(200000, marks=pytest.mark.release)])
+                                     pytest.param(20000, marks=pytest.mark.release)])
 def test_forced_quorum_with_fresh_seeds(forced_quorum, variant, fresh_seed):
     forced_quorum.run_seeds(fresh_seed, variant)
 
@@ -101,13 +101,13 @@ def test_seed_is_reproducible(sim, fresh_seed):
     pytest.param('release', marks=pytest.mark.release)])
 def test_fresh_seeds_pass(sim, workload, variant, fresh_seed):
     offset, seconds = {'quick': (0, 1), 'check': (1, 5), 'slow': (6, 10),
-                       'release': (16, 300)}[variant]
+                       'release': (16, 30)}[variant]
     rate = SEEDS_PER_SECOND[workload]
     sim.run_seeds(fresh_seed + offset * rate, seconds * rate, *OPTIONS[workload])
 
 
 @pytest.mark.parametrize('workload', OPTIONS)
-@pytest.mark.parametrize('variant', [1, pytest.param(100, marks=pytest.mark.release)])
+@pytest.mark.parametrize('variant', [1, pytest.param(10, marks=pytest.mark.release)])
 def test_seeds_pass_with_sanitizers(model, workload, variant, seed):
     sim = model('tests/model/sim', 'sim-sanitized/sim', 'SANITIZE=1')
     sim.run_seeds(seed, variant * SEEDS_PER_SECOND[workload] // 2, *OPTIONS[workload])

@@ -110,7 +110,8 @@ def test_mention_of_a_nonexistent_command_is_detected(commands, text):
 
 
 def test_commands_mentioned_in_the_tree_exist(commands):
-    names = support.run('git', 'grep', '-lIE', 'vcsctl|query|wait_reported', cwd=support.TOP)
+    names = support.run('git', 'grep', '-lIE', 'vcsctl|query|wait_reported', ':!tests/stored',
+                        cwd=support.TOP)
     findings = [f'{name}:{line}: {text}'
                 for name in names.splitlines() if name not in INVALID_ON_PURPOSE
                 for line, text in find_invalid_mentions((support.TOP / name).read_text(), commands)]
