@@ -385,6 +385,7 @@ def test_node_without_corosync_or_daemon_is_fenced(lab):
     cluster.finish()
 
 
+@pytest.mark.slow
 @pytest.mark.lab(hosts=2)
 def test_two_node_cluster_fences_the_node_whose_corosync_died(lab):
     """corosync is killed on node 1, the node that would normally win a fence race."""
@@ -426,6 +427,7 @@ def remove_node_while_fencing_fails(cluster, nodeid, fault):
     return since
 
 
+@pytest.mark.slow
 def test_node_returning_from_a_partition_is_not_admitted_before_it_is_fenced(lab):
     def partition_and_heal(nodeid):
         since = remove_node_while_fencing_fails(

@@ -122,6 +122,7 @@ def test_evicted_node_reboots_or_panics_and_is_still_fenced(lab):
 
 
 # Only cman: corosync detects the reboot before the new incarnation can ask to join.
+@pytest.mark.slow
 @pytest.mark.lab(providers=['cman'])
 def test_quickly_rebooted_node_is_not_fenced_if_reboot_fences_is_set(lab):
     cluster = Cluster(lab, detection='slow', options='reboot_fences=1').start()

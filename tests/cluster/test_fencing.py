@@ -324,6 +324,7 @@ def test_node_is_fenced_despite_an_earlier_confirmation(lab):
     assert original.state == 'off', 'node 2 was not fenced although it had minigfs mounted'
 
 
+@pytest.mark.slow
 @pytest.mark.lab(hosts=5)
 def test_lost_majority_requires_fencing_every_incarnation(lab):
     """Of five nodes, 1 and 2 survive and 3 reboots.

@@ -87,6 +87,7 @@ def test_no_synced_write_is_lost_when_two_of_three_nodes_fail_in_succession(lab)
     filesystem.finish(fsck=True)
 
 
+@pytest.mark.slow
 @pytest.mark.lab(hosts=6)
 def test_node_failure_during_dlm_recovery_evicts_no_other_node(lab):
     cluster = Cluster(lab)
@@ -249,6 +250,7 @@ def test_no_replay_for_a_node_that_never_had_a_journal(lab):
 
 
 # This tests the replay by vcs-dlmd. test_kernel_dlm.py has the same scenario for vcs_dlm.
+@pytest.mark.slow
 @pytest.mark.lab(any_manager=False)
 def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
     """Node 1 fails during a DLM recovery, while the other nodes are querying its slot."""
@@ -274,6 +276,7 @@ def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
     filesystem.finish(2, 3)
 
 
+@pytest.mark.slow
 def test_survivors_recover_a_journal_that_was_added_after_they_mounted(lab):
     """Node 3 fails twice: as a spectator, and then while using a newly added journal."""
     cluster = Cluster(lab, options='reboot_fences=1')

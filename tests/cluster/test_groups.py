@@ -278,6 +278,7 @@ def test_failed_node_in_no_group_is_not_fenced(lab):
     cluster.finish(1, 2)
 
 
+@pytest.mark.slow
 def test_recovery_restarts_only_after_a_failed_member_is_fenced(lab):
     """Three cases: a member fails before or after it acknowledges stop(), or during start()."""
     def kill_node_3(survivor, since):

@@ -44,6 +44,7 @@ def kill_jobs(*jobs):
 
 # Mounting
 
+@pytest.mark.slow
 def test_mount_without_a_cluster_fails_and_the_module_unloads(lab):
     cluster = Cluster(lab)
     filesystem, host = gfs2.Gfs2(cluster), lab.hosts[1]
@@ -479,6 +480,7 @@ def test_posix_locks_work_across_mounts_and_failures(lab):
     filesystem.finish(1, 2)
 
 
+@pytest.mark.slow
 def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
     """Node 2 holds one lock and waits for another lock. Node 2 fails while node 3 is joining."""
     def count_locks(host, path, count):

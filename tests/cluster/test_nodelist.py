@@ -311,6 +311,7 @@ def force_incomplete_node_removal(nodes):
     nodes.stop(1)
 
 
+@pytest.mark.slow
 def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
     """Each step starts from the nodelist that the previous step produced."""
     nodes = Nodes(lab)
@@ -383,6 +384,7 @@ def replay_removal_notices(nodes):
     recorder.kill()
 
 
+@pytest.mark.slow
 def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
     """According to their outdated files, the removed nodes 2 and 3 are a majority.
 

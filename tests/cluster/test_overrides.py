@@ -344,6 +344,7 @@ def test_fenced_node_cannot_confirm_its_idle_running_peer_as_off(lab):
     filesystem.finish(1)
 
 
+@pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
 def test_quorate_nodes_that_wait_for_a_fence_are_not_removed(lab):
     cluster = configuration.start_cluster(lab)
@@ -369,6 +370,7 @@ def test_confirm_succeeds_while_live_members_write_to_their_journals(lab):
     cluster[1].host.run('vcsctl fence confirm lab 3 --yes')
 
 
+@pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
 def test_confirm_detects_a_writing_node_although_a_peer_is_blocked(lab):
     """Node 3 is cut off but keeps writing. Node 2 is blocked on a lock that node 3 holds."""
@@ -423,6 +425,7 @@ def test_confirm_of_a_dead_node_succeeds_while_its_peers_write(lab):
     filesystem.verify_synced_writes(3)
 
 
+@pytest.mark.slow
 @pytest.mark.lab(software=[san.INITIATOR])
 def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     first = Cluster(lab).start()[1]
@@ -443,6 +446,7 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     assert 'sees no GFS2 filesystem' in first.host.run('vcsctl fence confirm lab 3 --yes')
 
 
+@pytest.mark.slow
 @pytest.mark.lab(**{**gfs2.NEEDS, 'software': [*gfs2.NEEDS['software'], san.INITIATOR]},
                  portable=False)
 def test_confirm_is_refused_while_a_volume_with_gfs2_is_inactive(lab):

@@ -38,7 +38,7 @@ def run_rounds(lab, seed, numbers):
 
 
 @pytest.mark.lab(any_manager=True)
-@pytest.mark.also(release=['userbridge'])
+@pytest.mark.also(release=['userbridge', 'trixie', 'uml-smp'])
 @pytest.mark.usefixtures('known_stalls')
 def test_a_few_rounds(lab):
     run_rounds(lab, 1, [1, 2])

@@ -225,6 +225,7 @@ def test_outage_of_cluster_network_or_san_reboots_no_node(lab):
     assert not cluster.find_log_time(1, 'fence-request', start)
 
 
+@pytest.mark.slow
 @one_disk
 def test_node_without_a_watchdog_is_never_declared_off(lab):
     """Without a watchdog, a node can only be storage-fenced (reserve.rst, R6)."""
@@ -248,6 +249,7 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
     assert not cluster.san.write_times(3, start + 2)
 
 
+@pytest.mark.slow
 @pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
 def test_watchdog_is_not_fed_without_the_lease(lab):
     """A node that cannot renew its lease stops feeding its watchdog (reserve.rst, R6).
@@ -360,6 +362,7 @@ def test_exclusive_service_moves_only_when_its_node_is_off(lab):
     cluster.check_declared_off(1, 3, start)
 
 
+@pytest.mark.slow
 @one_disk
 def test_fence_without_quorum_waits_for_the_lease_to_expire(lab):
     """Nodes 2 and 3 fail, and node 2 returns. Node 3 must be off before a view can exclude it."""
@@ -373,6 +376,7 @@ def test_fence_without_quorum_waits_for_the_lease_to_expire(lab):
     assert off - max(cluster.san.preemption_times(3, start)) > RESET
 
 
+@pytest.mark.slow
 @pytest.mark.lab(hosts=6, disk_size=DISK_MIB)
 def test_victim_is_declared_off_although_the_fencing_node_fails(lab):
     """Node 1 preempts node 3's key, then dies. Node 2 must declare node 3 off (reserve.rst, R6)."""

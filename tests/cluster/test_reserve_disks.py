@@ -55,6 +55,7 @@ def test_failure_timeout_too_long_for_the_lease_is_refused(lab):
     assert node.query('status')['failure_timeout_ms'] == 4000
 
 
+@pytest.mark.slow
 def test_added_disk_can_be_mounted_and_is_included_in_fences(lab):
     """Only a disk in the disk list can be mounted, and fences cover it (reserve.rst, R1 and R3)."""
     cluster, host = start_with_disks(lab, [1], filesystems=2), lab.hosts[1]

@@ -29,6 +29,7 @@ def assert_unfence_refused(cluster, nodeid, reason):
 # iSCSI
 
 
+@pytest.mark.slow
 @without_dlm
 @pytest.mark.lab(software=[san.TGT])
 def test_tgt_is_refused_because_it_lacks_preempt_and_abort(lab):

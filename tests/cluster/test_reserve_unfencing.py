@@ -72,6 +72,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
         cluster.down()
 
 
+@pytest.mark.slow
 @pytest.mark.lab(dlm=False)
 def test_node_without_quorum_registers_no_key(lab):
     """A node without quorum may have been fenced, so it must not register (reserve.rst, R5)."""
@@ -112,6 +113,7 @@ def test_disk_list_survives_a_nodelist_change_and_keys_persist(lab):
     assert 'Activated' in cluster.san.target.read(f'{FIRST_DISK}/pr/res_aptpl_active')
 
 
+@pytest.mark.slow
 @one_disk
 def test_lease_applies_as_soon_as_a_key_is_registered(lab):
     """The lease applies although the node's unfencing is still pending (reserve.rst, R6)."""
@@ -196,6 +198,7 @@ def test_path_without_a_key_stays_out_of_multipath(lab):
     cluster.wait_lines(cluster.nodeids)
 
 
+@pytest.mark.slow
 def test_path_that_loses_its_key_is_registered_again(lab):
     """The target forgets the keys of one port. The nodes must not mistake that for a fence."""
     cluster = ReserveCluster(lab, filesystems=2).start()
@@ -287,6 +290,7 @@ def preempt_key_undetectably(lab):
     return cluster, key, start
 
 
+@pytest.mark.slow
 def test_key_registered_after_the_fence_is_not_used(lab):
     (cluster, key, start), host = preempt_key_undetectably(lab), lab.hosts[3]
     cluster.scribble(3)
@@ -312,6 +316,7 @@ def test_key_registered_after_the_fence_is_not_used(lab):
     assert host.state == 'off'
 
 
+@pytest.mark.slow
 def test_new_path_is_not_registered_if_paths_share_one_registration(lab):
     """With one portal group, a REGISTER on the new path would also re-enable the old path."""
     cluster, host = join_with_one_path(lab, target='lio-one-group'), lab.hosts[3]

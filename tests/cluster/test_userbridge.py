@@ -164,6 +164,7 @@ def play_timeline(host, timeline, prefix=''):
     host.run(f'exec {prefix}scripted alpha /timelines/{timeline}', timeout=600)
 
 
+@pytest.mark.slow
 @pytest.mark.lab(kmemleak=True)
 @pytest.mark.parametrize('timeline', [
     pytest.param(path.name, marks=[pytest.mark.slow] if path.name in SLOW_TIMELINES else [])
