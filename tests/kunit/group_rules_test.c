@@ -22,7 +22,7 @@ static u32 next_node(u32 nodeid, u32 set)
 	return 0;
 }
 
-#define for_each_node(nodeid, set) \
+#define for_each_in_set(nodeid, set) \
 	for ((nodeid) = next_node(0, set); (nodeid); (nodeid) = next_node(nodeid, set))
 
 static struct vcs_groups *groups;
@@ -33,7 +33,7 @@ static void report_step(struct kunit *test, u32 nodes, enum vcs_slot_step step)
 {
 	u32 nodeid;
 
-	for_each_node(nodeid, nodes)
+	for_each_in_set(nodeid, nodes)
 		KUNIT_EXPECT_EQ(test, 0,
 				vcs_groups_apply_recovery_step(groups, group->recovery_seq, nodeid,
 							       INCARNATION, step));
@@ -50,7 +50,7 @@ static void reset_group(u32 members, bool is_new, bool storage_fence_ok)
 	group->finished_seq = is_new ? 0 : 1;
 	group->recovery_seq = 2;
 	groups->last_seq = 2;
-	for_each_node(nodeid, ALL_NODES)
+	for_each_in_set(nodeid, ALL_NODES)
 		group->slots[nodeid - 1] = (struct vcs_slot) {
 			.nodeid = nodeid,
 			.incarnation = INCARNATION,
@@ -66,7 +66,7 @@ static void add_fences(u32 nodes)
 {
 	u32 nodeid;
 
-	for_each_node(nodeid, nodes)
+	for_each_in_set(nodeid, nodes)
 		vcs_fence_list_add(fences, nodeid, INCARNATION, 1, "failed");
 }
 
@@ -75,7 +75,7 @@ static void fail_nodes(u32 failed)
 	struct vcs_member members[NODES];
 	u32 nodeid, nr = 0;
 
-	for_each_node(nodeid, ~failed)
+	for_each_in_set(nodeid, ~failed)
 		members[nr++] = (struct vcs_member){ .nodeid = nodeid, .incarnation = INCARNATION };
 	vcs_groups_apply_view(groups, 2, members, nr, NULL, 0);
 	add_fences(failed);
@@ -107,7 +107,7 @@ static void recovery_finishes_when_the_last_member_is_done_test(struct kunit *te
 {
 	u32 last;
 
-	for_each_node(last, ALL_NODES) {
+	for_each_in_set(last, ALL_NODES) {
 		reset_group(ALL_NODES, false, false);
 		report_step(test, ALL_NODES & ~BIT(last), VCS_STEP_DONE);
 		KUNIT_EXPECT_FALSE(test, vcs_group_is_running(group));
@@ -120,7 +120,7 @@ static void expect_wait_until_fenced(struct kunit *test, u32 nodes, u32 last)
 {
 	u32 nodeid;
 
-	for_each_node(nodeid, nodes & ~BIT(last))
+	for_each_in_set(nodeid, nodes & ~BIT(last))
 		vcs_fence_list_mark_fenced(fences, nodeid, INCARNATION, "test");
 	KUNIT_EXPECT_EQ(test, wait_reason(), VCS_WAIT_FENCE);
 	vcs_fence_list_set_storage_fenced(fences, last, INCARNATION, 1, "test");
@@ -138,7 +138,7 @@ static void start_waits_for_every_failed_member_test(struct kunit *test)
 	u32 last;
 
 	for (u32 storage_fence_ok = 0; storage_fence_ok < 2; storage_fence_ok++) {
-		for_each_node(last, failed) {
+		for_each_in_set(last, failed) {
 			reset_group(ALL_NODES, false, storage_fence_ok);
 			fail_nodes(failed);
 			report_step(test, BIT(1), VCS_STEP_STOPPED);
@@ -153,7 +153,7 @@ static void new_group_waits_for_every_pending_fence_test(struct kunit *test)
 	u32 last;
 
 	for (u32 storage_fence_ok = 0; storage_fence_ok < 2; storage_fence_ok++) {
-		for_each_node(last, failed) {
+		for_each_in_set(last, failed) {
 			reset_group(BIT(1), true, storage_fence_ok);
 			add_fences(failed);
 			expect_wait_until_fenced(test, failed, last);
