@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A fence device that reports "off" while its node is running is distrusted (safety.rst, S10)."""
+"""Wrong fence devices are found and distrusted before they are needed (safety.rst, S10)."""
 
 import pytest
 
-from stack import configuration
+from stack import configuration, gfs2
 from stack.cluster import Cluster
 
 SPARE = 4
@@ -332,3 +332,75 @@ def test_withdrawn_distrust_does_not_return_after_a_power_failure(lab):
     lab.hosts[1].kill()
     lab.boot(1)
     assert not lab.hosts[1].run(find_records)
+
+
+KDUMP_THEN_SWITCH = '''[device dump]
+agent = /usr/sbin/fence_kdump
+[device switch]
+agent = /usr/sbin/fence_lab
+[default]
+level = dump
+level = switch
+'''
+SYSTEMD_RUN = '#!/bin/sh\necho "$*" >/dev/kmsg\n'
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'], portable=False, **gfs2.NEEDS)
+def test_fence_test_drains_its_target_and_is_recorded_on_all_nodes(lab):
+    files = configuration.create(lab) | {configuration.FENCE_CONF: KDUMP_THEN_SWITCH}
+    cluster = Cluster(lab)
+    first, second, third = lab.hosts.values()
+    cluster.form()
+    for host in first, second, third:
+        host.put('/usr/sbin/fence_kdump', '#!/bin/sh\nexit 1\n', 0o755)
+        configuration.install(host, files)
+    gfs2.start_dlmd(cluster)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount(3)
+    first.put('/usr/bin/ssh', configuration.SSH, 0o755)
+    first.run(f'echo {third.address} node3 >>/etc/hosts')
+    third.put('/usr/bin/systemd-run', SYSTEMD_RUN, 0o755)
+    third.start(configuration.SSHD)
+    status, output = first.try_run('exec vcsctl fence test lab 3 --yes --device dump')
+    assert status == 1 and 'dump cannot stop a running node' in output
+
+    service = third.spawn('exec vcsctl run --group web lab -- sleep 1000', 'web')
+    configuration.wait_output(third, 'listener list lab', 'web')
+    refused = first.spawn('exec vcsctl fence test lab 3 --yes', 'refused')
+    lab.wait_for('Cannot make the node leave', 1, 'refused', timeout=120)
+    third.run(f'exec grep {gfs2.MOUNT_POINT} /proc/mounts')
+    for job in refused, service:
+        job.kill()
+        job.wait()
+    lab.poll(lambda: 'web' not in third.run('exec vcsctl listener list lab'), what='web to end')
+
+    since = lab.cursor()
+    output = first.run('exec vcsctl fence test lab 3 --yes', 300)
+    assert 'switch: running action off' in output and 'dump:' not in output
+    inhibited = lab.wait_for('systemd-inhibit --what=handle-power-key', 3, 'kernel', since)
+    assert inhibited.time < lab.wait_for('off 3 requested', 1, 'power', since).time
+    configuration.wait_output(second, 'check lab', 'last tested on')
+
+    # The record is announced again when a node joins, which must not block a drain.
+    third.wait_up()
+    cluster.prepare(3)
+    cluster.join(3)
+    configuration.wait_output(first, 'listener list lab', 'fence-test:3:')
+    first.run('exec vcsctl node drain lab --force', 120)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=2, providers=['cman'], portable=False)
+def test_status_fails_while_fence_conf_is_invalid(lab):
+    host = configuration.start_cluster(lab)[1].host
+    valid = configuration.fence_conf(1, 2)
+    # vcsctl finds the first error itself. The second needs the agent, which vcs-fenced asks.
+    for line, message in ('plugg = 2', 'unknown key'), ('option.swich = 2', 'has no option'):
+        host.put(configuration.FENCE_CONF, f'{valid}{line}\n', 0o600)
+        configuration.wait_output(host, 'status', message)
+        status, output = host.try_run('exec vcsctl status')
+        assert status == 1 and 'fencing is NOT ready' in output
+    host.put(configuration.FENCE_CONF, valid, 0o600)
+    lab.poll(lambda: not host.try_run('exec vcsctl status')[0], what='status to succeed')

@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""GFS2 on a SAN, fenced by Debian's fence_scsi."""
+"""GFS2 on a SAN, fenced by Debian's fence_scsi and fence_mpath."""
 
+import pathlib
 import re
+import tempfile
 
 import pytest
 
+import support
 from lab import initramfs
 from stack import configuration, gfs2, san
 from stack.cluster import Cluster
@@ -32,6 +35,17 @@ option.key = a3
 LINK_BY_UUID = '''mkdir -p /dev/disk/by-uuid
 ln -s /dev/sda /dev/disk/by-uuid/$(cat /sys/fs/gfs2/*/uuid | tr A-F a-f)'''
 FENCE_TEST = 'vcsctl fence test lab 3 --yes'
+CREATE_MULTIPATH = f'''dmsetup create --noudevsync --uuid mpath-disk disk --table \\
+    "0 {san.DISK_MIB << 11} multipath 0 0 1 1 round-robin 0 2 1 /dev/sda 1 /dev/sdb 1" &&
+    ln -sf dm-0 /dev/shared'''
+# Stands in for the program that fence_mpath unfences with, which needs multipathd.
+MPATHPERSIST = '''#!/bin/sh
+case $2 in
+--register) exec sg_persist -n -o -I -S ${3#*=} /dev/sda ;;
+--reserve) exec sg_persist -n -o -R -T 5 -K ${4#*=} /dev/sda ;;
+*) exec sg_persist -n $1 $2 /dev/sda ;;
+esac
+'''
 
 
 def add_fence_scsi(archive):
@@ -42,7 +56,37 @@ def add_fence_scsi(archive):
         archive.copy_tree(path.relative_to(root), path)
     for path in root.glob('usr/lib/python3*/**/*.so'):
         archive.add_program(path, path.relative_to(root), root)
-    archive.copy('usr/sbin/fence_scsi', root / 'usr/sbin/fence_scsi')
+    for name in 'fence_scsi', 'fence_mpath':
+        archive.copy(f'usr/sbin/{name}', root / 'usr/sbin' / name)
+
+
+def add_fence_scsi_of_debian_13(archive):
+    """Replace the agent and its library. Both are plain Python, and run on Debian 12."""
+    with tempfile.TemporaryDirectory() as directory:
+        root = pathlib.Path(directory)
+        for name in 'fence-agents-common', 'fence-agents-scsi':
+            for package in support.run(support.SCRIPTS / 'suite-package', 'trixie', name).split():
+                support.run('dpkg-deb', '-x', package, root)
+        archive.copy_tree('usr/share/fence', root / 'usr/share/fence')
+        archive.copy('usr/sbin/fence_scsi', root / 'usr/sbin/fence_scsi')
+
+
+def start_cluster(lab, fence_conf):
+    """Join without unfencing."""
+    cluster = Cluster(lab, [1, 2, 3])
+    cluster.prepare()
+    for node in cluster:
+        node.host.put('/etc/vcs/fence.conf', fence_conf, 0o600)
+    cluster.join()
+    cluster.wait_members([1, 2, 3])
+    cluster[1].wait_event('quorum', 0, quorate=True)
+    return cluster
+
+
+def unfence(cluster, *nodeids):
+    """The first node takes the reservation."""
+    for node in map(cluster.__getitem__, nodeids):
+        node.host.run(f'vcsctl cluster join lab {node.join_arguments()}', 120)
 
 
 def mount_gfs2(cluster):
@@ -78,7 +122,7 @@ def run_fence_tests(lab, cluster, filesystem):
     filesystem.unmount(2)
     # The fence agent reports success even for a key that no node has registered.
     expect_failure('FAILED: node ?3 can still write to 1 of 1 disks', key='a9')
-    lab.hosts[3].run(f'! mountpoint {gfs2.MOUNT_POINT}')
+    lab.hosts[3].run(f'! grep {gfs2.MOUNT_POINT} /proc/mounts')
     expect_failure('FAILED: node ?2 lost write access', key='a2')
     assert 'cannot write to all disks' in cluster[1].vcsctl('fence test lab 2 --yes')[1]
     register_key(2)
@@ -95,19 +139,12 @@ def run_fence_tests(lab, cluster, filesystem):
 @pytest.mark.lab(software=[add_fence_scsi])
 def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     san.San(lab, san.PATHS[:1]).connect()
-    cluster = Cluster(lab, [1, 2, 3])
-    cluster.prepare()
-    for node in cluster:
-        node.host.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
-    cluster.join()
-    cluster.wait_members([1, 2, 3])
-    cluster[1].wait_event('quorum', 0, quorate=True)
+    cluster = start_cluster(lab, FENCE_CONF)
     assert 'unfence:agent' in cluster[1].vcsctl('status')[1]
     # A node can write only while its key is registered. A join with --no-wait does not register the
     # key, but a join that waits does.
     assert 'NO registered' in lab.hosts[1].run('sg_persist -k /dev/sda')
-    for node in cluster:
-        node.host.run(f'vcsctl cluster join lab {node.join_arguments()}', 120)
+    unfence(cluster, 1, 2, 3)
     assert '0xa3' in lab.hosts[1].run('sg_persist -k /dev/sda')
     filesystem = mount_gfs2(cluster)
     run_fence_tests(lab, cluster, filesystem)
@@ -129,3 +166,63 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     assert gfs2.PANIC in lab.hosts[3].console_tail(300)
     filesystem.unmount(1, 2)
     cluster.leave(1, 2)
+
+
+def registration_changes(host):
+    return int(re.search(r'generation=(\w+)', host.run('exec sg_persist -k /dev/sda'))[1], 16)
+
+
+@pytest.mark.lab(software=[add_fence_scsi, add_fence_scsi_of_debian_13], providers=['cman'])
+def test_fence_scsi_of_debian_13_on_multipath_removes_only_the_victims_key(lab):
+    """The agent's own "off" would briefly unregister a node that does not hold the reservation."""
+    target, conf = san.San(lab), FENCE_CONF.replace('/dev/sda', '/dev/dm-0')
+    target.connect()
+    lab.run_on_all(CREATE_MULTIPATH, target.nodeids)
+    cluster = start_cluster(lab, conf.replace('trust_lio = 1\n', ''))
+    for command in ('vcs-fenced --validate 3',
+                    f'vcsctl cluster join lab {cluster[1].join_arguments()}'):
+        status, output = lab.hosts[1].try_run(command, 120)
+        assert status == 1 and 'is on a Linux LIO target' in output, output
+    assert not target.keys()
+
+    for node in cluster:
+        node.host.put('/etc/vcs/fence.conf', conf, 0o600)
+    unfence(cluster, 3, 2, 1)
+    assert sorted(target.keys()) == [0xa1, 0xa1, 0xa2, 0xa2, 0xa3, 0xa3]
+    filesystem = mount_gfs2(cluster)
+    for nodeid in 1, 2:
+        filesystem.start_writer(nodeid, f'own{nodeid}')
+        filesystem.wait_writes(f'own{nodeid}')
+    since, changes = lab.cursor(), registration_changes(lab.hosts[1])
+    lab.hosts[3].kill()
+    cluster.wait_event('fence', since, nodeid=3, fence_state='storage-fenced')
+    assert sorted(target.keys()) == [0xa1, 0xa1, 0xa2, 0xa2]
+    assert registration_changes(lab.hosts[1]) == changes + 1
+    for nodeid in 1, 2:
+        filesystem.wait_writes(f'own{nodeid}', 5, lab.cursor())
+    assert not lab.events.find('reservation conflict', source='kernel', since=since)
+
+
+@pytest.mark.lab(software=[add_fence_scsi], providers=['cman'])
+def test_missing_key_is_no_fence_after_the_array_has_lost_all_keys(lab):
+    """fence_mpath itself reports "Already OFF", although every host can write."""
+    target, first = san.San(lab, san.PATHS[:1]), lab.hosts[1]
+    target.connect()
+    for nodeid in target.nodeids:
+        lab.hosts[nodeid].put('/usr/sbin/mpathpersist', MPATHPERSIST, 0o755)
+    cluster = start_cluster(lab, FENCE_CONF.replace('fence_scsi', 'fence_mpath').replace(
+        'aptpl = 1', 'mpathpersist_path = /usr/sbin/mpathpersist'))
+    unfence(cluster, 1, 2, 3)
+    mount_gfs2(cluster)
+    first.run('exec sg_persist -n -o -C -K a1 /dev/sda')
+
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    for nodeid in 1, 2:
+        lab.wait_for('own key is not registered', nodeid, 'fenced', since)
+    for nodeid in 1, 2:
+        lab.hosts[nodeid].run(f'exec sg_persist -n -o -I -S a{nodeid} /dev/sda')
+    lab.wait_for('no reservation keeps a host', None, 'fenced', since, timeout=120)
+    assert cluster[1].query('status')['waiting_for'] == 'fence:3'
+    first.run('exec sg_persist -n -o -R -T 5 -K a1 /dev/sda')
+    cluster.wait_event('fence', since, 120, nodeid=3, fence_state='storage-fenced')

@@ -326,6 +326,16 @@ static struct match match_secret(const char *text, size_t at, const char *secret
 	return match;
 }
 
+/* The ClusterLabs agents remove the double quotes around a value. */
+static struct match match_secret_without_quotes(const char *text, size_t at, const char *secret)
+{
+	size_t len = strlen(secret);
+
+	if (len < 3 || *secret != '"' || secret[len - 1] != '"')
+		return (struct match){};
+	return match_secret(text, at, strndupa(secret + 1, len - 2));
+}
+
 /* Returns the longest match of any secret of @device at offset @at of @text. */
 static struct match match_any_secret(const char *text, size_t at, const struct device *device)
 {
@@ -338,6 +348,8 @@ static struct match match_any_secret(const char *text, size_t at, const struct d
 		if (!option->secret || !*option->value)
 			continue;
 		match = match_secret(text, at, option->value);
+		if (!match.len)
+			match = match_secret_without_quotes(text, at, option->value);
 		if (match.len > longest.len)
 			longest = match;
 	}

@@ -76,7 +76,8 @@ static bool write_parameters(FILE *file, const struct device *device, const char
 		if (device->plug && !device->plug_option)
 			ok = ok && write_parameter(file, "nodename", device->plug);
 		if (device->plug)
-			ok = ok && write_parameter(file, device->plug_option ?: "port", device->plug);
+			ok = ok && write_parameter(file, device->plug_option ?: "port",
+						   device->plug);
 		for (i = 0; i < device->nr_options && ok; i++)
 			ok = write_parameter(file, device->options[i].name,
 					     device->options[i].value);
@@ -127,7 +128,8 @@ static void hide_syslog_if_device_has_secrets(const struct device *device)
 	for (size_t i = 0; i < device->nr_options; i++)
 		has_secrets |= option_is_password(&device->options[i]) ||
 			       strstr(device->options[i].name, "script");
-	if (has_secrets && !unshare(CLONE_NEWNS) && !mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL))
+	if (has_secrets && !unshare(CLONE_NEWNS) &&
+	    !mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL))
 		mount("/dev/null", LOG_SOCKET, NULL, MS_BIND, NULL);
 }
 

@@ -72,7 +72,7 @@ struct agent_call {
 	/* The agent gets SIGTERM after this time, and SIGKILL AGENT_GRACE_MS later. */
 	uint64_t limit_ms;
 	bool background;		/* run at normal priority */
-	/* If set, runs in the agent's process in place of the agent, and returns the exit status. */
+	/* If set, runs in the agent's process instead of the agent, and returns its exit status. */
 	int (*builtin)(const struct device *device);
 };
 

@@ -22,6 +22,11 @@
 #define PATHS_MAX	256
 #define KEYS_MAX	2047
 
+#define ERROR_NO_OWN_KEY \
+	"this node's own key is not registered: the node has been fenced, or the array has lost its keys"
+#define ERROR_NO_RESERVATION \
+	"no reservation keeps a host without a key from writing: run the agent with -o on here"
+
 struct disks {
 	struct path paths[PATHS_MAX];
 	size_t nr;
@@ -121,23 +126,26 @@ static bool read_registrations(int fd, const struct device *device, struct regis
 /* Returns NULL if the node can no longer write to the disk (safety.rst, S3), or else the reason. */
 static const char *preempt_on_path(int fd, const struct device *device)
 {
+	struct scsi_pr_out preempt = {
+		.action = SCSI_PR_PREEMPT_AND_ABORT, .key = device->own_key,
+		.action_key = device->key,
+	};
 	struct registrations found;
 
 	for (bool preempted = false;; preempted = true) {
 		if (fd < 0 || !read_registrations(fd, device, &found))
 			return "cannot read the reservation keys";
 		if (!found.has_own_key)
-			return "this node's own key is not registered: the node has been fenced, or the array has lost its keys";
+			return ERROR_NO_OWN_KEY;
 		if (found.type != SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS &&
 		    found.type != SCSI_PR_WRITE_EXCLUSIVE_ALL)
-			return "no reservation keeps a host without a key from writing";
+			return ERROR_NO_RESERVATION;
 		if (!found.has_victim)
 			return NULL;
 		if (preempted)
 			return "the key is still registered after it was preempted";
-		if (scsi_pr_out(fd, &(struct scsi_pr_out){
-				.action = SCSI_PR_PREEMPT_AND_ABORT, .type = found.type,
-				.key = device->own_key, .action_key = device->key }))
+		preempt.type = found.type;
+		if (scsi_pr_out(fd, &preempt))
 			return "the array refused to preempt the key";
 	}
 }

@@ -32,11 +32,13 @@ enum phase {
 
 static const enum phase phases_of_verb[][7] = {
 	[FENCE_VALIDATE] = { PHASE_METADATA, PHASE_VALIDATE },
+	[FENCE_VALIDATE_DISKS] = { PHASE_METADATA, PHASE_VALIDATE, PHASE_DISKS },
 	[FENCE_OFF] = { PHASE_METADATA, PHASE_VALIDATE, PHASE_OFF, PHASE_LIST, PHASE_VERIFY },
 	[FENCE_ON] = { PHASE_METADATA, PHASE_VALIDATE, PHASE_DISKS, PHASE_ON },
 	[FENCE_STATUS] = { PHASE_METADATA, PHASE_VALIDATE, PHASE_STATUS, PHASE_LIST },
 	[FENCE_PROBE] = {
-		PHASE_METADATA, PHASE_VALIDATE, PHASE_DISKS, PHASE_STATUS, PHASE_MONITOR, PHASE_LIST,
+		PHASE_METADATA, PHASE_VALIDATE, PHASE_DISKS, PHASE_STATUS, PHASE_MONITOR,
+		PHASE_LIST,
 	},
 };
 
@@ -90,8 +92,8 @@ uint64_t target_devices_of_kind(const struct target *target, enum fence_kind kin
 }
 
 #define for_each_index(i, devices) \
-	for (size_t i = 0; i < TARGET_DEVICES_MAX; i++) \
-		if ((devices) & DEVICE_BIT(i))
+	for (uint64_t i, rest = (devices); rest && (i = __builtin_ctzll(rest), true); \
+	     rest &= rest - 1)
 
 static const struct device *current_device(const struct fence_run *run)
 {
@@ -177,7 +179,8 @@ static enum vcs_fence_result result_of_action(const struct agent_result *agent)
 static bool check_trust(struct fence_run *run)
 {
 	return run->order.is_test ||
-	       !distrust_lookup(run->order.cluster, run->order.target->nodeid, current_device(run)) ||
+	       !distrust_lookup(run->order.cluster, run->order.target->nodeid,
+				current_device(run)) ||
 	       report_refusal(run, "the fence device " DISTRUST_REASON ": " DISTRUST_REMEDY);
 }
 
@@ -188,7 +191,7 @@ static bool validate_device(struct fence_run *run)
 
 	if (*error)
 		return report_refusal(run, error);
-	if (verb == FENCE_VALIDATE || verb == FENCE_OFF || verb == FENCE_PROBE) {
+	if (verb != FENCE_ON && verb != FENCE_STATUS) {
 		uint64_t level = target_level_devices(run->order.target, run->index);
 
 		if (!(level & ~target_devices_of_kind(run->order.target, FENCE_KIND_NONE)))
@@ -350,7 +353,17 @@ static bool step_done(struct fence_run *run, const struct agent_result *agent)
 	}
 }
 
-static bool step_needs_agent(const struct fence_run *run)
+/* Another device or run may have stored the metadata since this level began. */
+static bool apply_stored_metadata(struct fence_run *run)
+{
+	const struct agent_metadata *metadata = agent_metadata_lookup(current_device(run)->agent);
+
+	if (metadata)
+		fence_device_init(&run->slots[run->index].device, current_device(run), metadata);
+	return metadata;
+}
+
+static bool step_needs_agent(struct fence_run *run)
 {
 	const struct slot *slot = &run->slots[run->index];
 	const struct fence_device *device = &slot->device;
@@ -360,7 +373,7 @@ static bool step_needs_agent(const struct fence_run *run)
 
 	switch (*run->phase) {
 	case PHASE_METADATA:
-		return !run->plug && !agent_metadata_lookup(device->input.agent);
+		return !run->plug && !apply_stored_metadata(run);
 	case PHASE_DISKS:
 		return device->uses_keys;
 	case PHASE_OFF:
@@ -397,8 +410,8 @@ static bool start_agent(struct fence_run *run)
 	};
 
 	if (*run->phase == PHASE_OFF || *run->phase == PHASE_ON) {
-		if (order->starting && !order->starting(order->arg, current_device(run), call.action,
-							device->input.timeout))
+		if (order->starting && !order->starting(order->arg, current_device(run),
+							call.action, device->input.timeout))
 			return false;
 		run->outcome.devices |= DEVICE_BIT(run->index);
 	}
@@ -431,8 +444,9 @@ static enum power_state level_power(const struct fence_run *run)
 	for_each_index(i, run->level) {
 		const struct slot *slot = &run->slots[i];
 
-		for (size_t j = 0; slot->device.kind != FENCE_KIND_NONE &&
-				   j < slot->device.nr_plugs; j++)
+		if (slot->device.kind == FENCE_KIND_NONE)
+			continue;
+		for (size_t j = 0; j < slot->device.nr_plugs; j++)
 			nr[slot->power[j]]++;
 	}
 	if (run->order.verb == FENCE_PROBE && nr[POWER_OFF] && !current_is_hypervisor(run))
@@ -518,9 +532,9 @@ static void run_advance(struct fence_run *run)
 			step_failed(run);
 		} else if (!step_needs_agent(run)) {
 			next_step(run);
-		} else if (!run->cancelled && start_agent(run)) {
-			return;
 		} else {
+			if (!run->cancelled && start_agent(run))
+				return;
 			run->cancelled = true;
 			run->outcome.result = VCS_FENCE_UNKNOWN;
 			level_end(run, false);

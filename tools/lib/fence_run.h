@@ -14,6 +14,8 @@
 enum fence_verb {
 	/* Checks the devices against the metadata of their agents, without contacting them. */
 	FENCE_VALIDATE,
+	/* Also checks the disks on which VCS would preempt a reservation key. */
+	FENCE_VALIDATE_DISKS,
 	/* Tries the levels in order, until one has fenced the node. */
 	FENCE_OFF,
 	FENCE_ON,
@@ -36,7 +38,7 @@ struct fence_step {
 };
 
 struct fence_outcome {
-	/* VCS_FENCE_STORAGE only for FENCE_OFF. FAILED means that the last agent changed nothing. */
+	/* VCS_FENCE_STORAGE only for FENCE_OFF. With FAILED, the last agent changed nothing. */
 	enum vcs_fence_result result;
 	enum power_state power;		/* as far as the action "status" has shown it */
 	const struct device *device_on;	/* a device that has reported "on" */

@@ -35,6 +35,8 @@ mount -t devpts -o newinstance none dev/pts
 ln -s pts/ptmx dev/ptmx
 for node in null urandom tty; do : >dev/$node; mount --bind /dev/$node dev/$node; done
 mount --rbind dev /dev
+echo crashkernel=256M >cmdline  # for the action "monitor" of fence_kdump
+mount --bind cmdline /proc/cmdline
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bmc \\
     -keyout key.pem -out cert.pem 2>/dev/null
 mount -t overlay -o "lowerdir=$1" none /usr
@@ -155,8 +157,8 @@ class Redfish(http.server.BaseHTTPRequestHandler):
 
 
 def start_bmc(address):
-    (STATE / f'{address}.conf').write_text(IPMI_CONF.format(address=address, state=STATE))
-    subprocess.Popen(['ipmi_sim', '-n', '-p', '-c', f'{address}.conf', '-f', 'ipmi.emu', '-s',
+    (STATE / f'{address}.lan').write_text(IPMI_CONF.format(address=address, state=STATE))
+    subprocess.Popen(['ipmi_sim', '-n', '-p', '-c', f'{address}.lan', '-f', 'ipmi.emu', '-s',
                       STATE], stdout=subprocess.DEVNULL, stdin=subprocess.DEVNULL)
     server = http.server.HTTPServer((address, 443), Redfish, bind_and_activate=False)
     server.socket.bind((address, 443))

@@ -3,6 +3,8 @@
 
 import pytest
 
+import support
+
 pytestmark = pytest.mark.quick
 
 CHECK = 'vcs-fenced -t -c $PWD/fence.conf'
@@ -103,3 +105,34 @@ def test_overlapping_lists_of_plugs_are_reported(shell, configure):
 def test_no_list_is_long_enough_to_slow_the_parser(shell, write, head, line, message):
     write('fence.conf', head + ''.join(line.format(n=n) for n in range(1, 16001)))
     assert message in shell(CHECK, status=1)
+
+
+def test_valid_file_with_16000_options_loads_within_a_cpu_limit(shell, configure):
+    configure('exit 0', '[default]\nagent={agent}\n' + ''.join(
+        f'[node {n}]\n' + ''.join(f'option.x{i}={n}\n' for i in range(16)) for n in range(1, 1001)))
+    assert 'node 1000: ' in shell(f'ulimit -t 1; {CHECK} 1000')
+
+
+METADATA = ('echo \'<resource-agent name="pdu"><parameter name="plug"/><action name="off"/>'
+            '</resource-agent>\'')
+
+
+@pytest.mark.parametrize('nodes, in_cluster, message', [
+    ('[node 1]\nplug=1\n', True, ''),
+    ('[node 1]\n', False, ''),
+    ('[node 1]\n', True, 'needs a plug'),
+    ('[node 1]\nplug=7,8\n[node 2]\nplug=8\n', True, 'has the same fence device'),
+    ('[node 1]\nplugg=1\n', True, 'unknown key'),
+])
+def test_package_upgrade_fails_if_a_member_can_no_longer_fence(shell, configure, write, nodes,
+                                                               in_cluster, message):
+    """The device is unreachable, which must not hold up an upgrade."""
+    configure(f'[ $action = metadata ] || exit 1\n{METADATA}', '[default]\nagent={agent}\n' + nodes)
+    script = (support.TOP / 'debian/vcs-tools.postinst').read_text().split('\n\n')[-1]
+    for path, local in (('/run/systemd/system', '.'), ('/etc/vcs/', ''), ('/sys/cluster', 'cluster'),
+                        ('--validate', '--validate -c fence.conf')):
+        script = script.replace(path, local)
+    write('postinst', script)
+    shell('mkdir -p cluster' + '/alpha' * in_cluster)
+    output = shell('sh -e postinst configure 1.0.0~rc1', status=int(bool(message)))
+    assert message in output and ('CANNOT FENCE' in output) == bool(message)

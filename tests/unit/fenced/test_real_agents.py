@@ -80,6 +80,11 @@ class Devices:
         assert f'result: {result}:' in output, output
         return output
 
+    def syslog(self):
+        self._run('sh', '-c', 'logger -u /dev/log end of log; '
+                  'until grep -q "end of log" $MOCK_STATE/syslog; do sleep 0.02; done')
+        return (self.state / 'syslog').read_text()
+
     def switched(self):
         return (self.state / 'switched').read_text().splitlines()
 
@@ -92,13 +97,15 @@ def namespace(request, tools, tmp_path_factory):
         for package in support.run(support.SCRIPTS / 'suite-package', request.param, name).split():
             support.run('dpkg-deb', '-x', package, agents)
     (agents / 'usr/bin').mkdir(exist_ok=True)
-    for name, text in PROGRAMS.items():
+    root = support.run(support.SCRIPTS / 'guest-root', 'fence').strip()
+    # Without a cipher suite, each ipmitool waits 10 s for a list that ipmi_sim does not send.
+    ipmitool = f'#!/bin/sh\nexec {root}/usr/bin/ipmitool -C 3 "$@"\n'
+    for name, text in (PROGRAMS | {'ipmitool': ipmitool}).items():
         (agents / 'usr/bin' / name).write_text(text)
         (agents / 'usr/bin' / name).chmod(0o755)
     with subprocess.Popen(
             ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', sys.executable,
-             pathlib.Path(__file__).with_name('mock_devices.py'), state, agents, '',
-             support.run(support.SCRIPTS / 'guest-root', 'fence')],
+             pathlib.Path(__file__).with_name('mock_devices.py'), state, agents, '', root],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as mocks:
         assert mocks.stdout.readline() == 'ready\n'
         yield Devices(state, mocks.pid)
@@ -124,6 +131,19 @@ def test_outlet_that_does_not_exist_is_no_fence(devices):
     devices.fence(PDU + '[node 3]\nplug = 7\n', 'power')
 
 
+def test_plug_is_not_guessed(devices):
+    assert 'needs a plug' in devices.fence(PDU + '[node 3]\n', 'none')
+    assert not devices.switched()
+
+
+def test_second_device_with_the_same_agent_is_checked_too(devices):
+    conf = ''.join(f'[device {name}]\nagent = /usr/sbin/fence_apc_snmp\noption.ip = 192.0.2.{host}\n'
+                   for name, host in (('a', 201), ('b', 202)))
+    assert 'needs a plug' in devices.fence(
+        conf + '[node 3]\nretries = 0\nlevel = a b\na.plug = 7\n', 'none')
+    assert not devices.switched()
+
+
 def test_address_of_the_node_overrides_an_inherited_alias(devices):
     devices.fence(BMC + 'option.ipaddr = 192.0.2.101\n[node 3]\noption.ip = 192.0.2.103\n', 'power')
     assert devices.switched() == ['192.0.2.103 off']
@@ -131,7 +151,6 @@ def test_address_of_the_node_overrides_an_inherited_alias(devices):
 
 @pytest.mark.parametrize('conf, message', [
     (PDU + 'option.pcmk_host_map = node3:7\n[node 3]\nplug = 7\n', "Pacemaker's pcmk_host_map"),
-    (PDU + '[node 3]\n', 'needs a plug'),
     (PDU + '[node 3]\nplug = 7\noption.swich = 2\n', 'has no option "swich"'),
     (PDU + '[node 3]\nplug = 7,\n', 'empty entry'),
     (BMC + '[node 3]\noption.ip = 192.0.2.103\noption.ipaddr = 192.0.2.101\n', 'the same option'),
@@ -182,8 +201,20 @@ def test_password_reaches_no_log(devices, fault, from_script):
     output = devices.fence(PDU + 'option.snmp_version = 3\noption.username = fence\n'
                            f'option.{password}\n{fault}\n'
                            '[node 3]\nplug = 7\nretries = 1\nretry_delay = 0\n', 'none')
-    syslog = (devices.state / 'syslog').read_text()
-    assert 'attempt 2' in syslog and SECRET not in syslog + output
+    syslog = devices.syslog()
+    assert 'attempt 2' in output and 'attempt 1' in syslog and SECRET not in syslog + output
+
+
+def test_agent_removes_one_pair_of_double_quotes(devices):
+    """vcs-fence.conf(5) describes this. A password must be redacted in either form."""
+    snmpwalk = devices.write('snmpwalk', '#!/bin/sh\nwhile [ "$1" != -A ]; do shift; done\n'
+                             f'echo "$2" >{devices.state}/received\necho "Error $2"; exit 1\n', 0o700)
+    for written, received in (f'"{SECRET}"', SECRET), (f'""{SECRET}""', f'"{SECRET}"'):
+        output = devices.fence(
+            PDU + f'option.snmp_version = 3\noption.snmpwalk_path = {snmpwalk}\n'
+            f'option.password (literal) = {written}\n[node 3]\nplug = 7\n', 'none')
+        assert (devices.state / 'received').read_text() == received + '\n'
+        assert 'Error' in output and SECRET not in output
 
 
 def test_default_timeout_outlasts_the_agents_own(devices):
@@ -195,7 +226,8 @@ def test_default_timeout_outlasts_the_agents_own(devices):
 @slow
 def test_bmc_that_only_presses_the_power_button_is_no_fence(devices):
     devices.write('soft-off', '')
-    devices.fence(BMC + '[node 3]\noption.ip = 192.0.2.103\noption.power_timeout = 8\n', 'none')
+    assert 'Timed out waiting to power OFF' in devices.fence(
+        BMC + '[node 3]\noption.ip = 192.0.2.103\noption.power_timeout = 4\n', 'none')
     assert devices.switched() == ['192.0.2.103 off']
 
 

@@ -21,7 +21,6 @@
 #include "lib/clock.h"
 #include "lib/fence_distrust.h"
 #include "lib/fence_run.h"
-#include "lib/guestd_client.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
@@ -422,8 +421,9 @@ static void print_unfence_hint(const struct device *device)
 static void make_target_ignore_power_button(const struct fence_test *test)
 {
 	if (remote_run(test->node, false, IGNORE_POWER_BUTTON))
-		printf("cannot make %s ignore its power button over ssh: check on its console that it loses power without a shutdown\n",
-		       test->label);
+		fprintf(stderr,
+			"cannot make %s ignore its power button over ssh: check on its console that it loses power without a shutdown\n",
+			test->label);
 }
 
 /*
@@ -545,7 +545,7 @@ static int choose_device_to_test(struct fence_test *test, const char *name)
 	const struct device *device = test->target->devices;
 	time_t when, oldest = 0;
 
-	/* Load the metadata, which tells what can be tested. Errors count once a level is chosen. */
+	/* The metadata tells what can be tested. Errors count once a level is chosen. */
 	fence_run_wait(&(struct fence_order){
 		.verb = FENCE_VALIDATE, .target = test->target, .devices = ALL_DEVICES,
 	});
@@ -584,22 +584,17 @@ static int choose_device_to_test(struct fence_test *test, const char *name)
 static int make_target_leave_cluster(const struct fence_test *test)
 {
 	uint32_t nodeid = test->node->nodeid;
-	char command[384];
+	char command[128];
 	json_t *found;
 	size_t fences;
 
-	/*
-	 * If vcs-guestd is running, the node must leave with "vcsctl node drain". That command
-	 * migrates nothing here: a running guest would have made the preceding unmount fail.
-	 */
-	snprintf(command, sizeof(command),
-		 "%s && if [ -S %s ]; then vcsctl node drain %s; else vcsctl cluster down %s; fi",
-		 UNMOUNT, guestd_address.sun_path, test->cluster, test->cluster);
+	/* A drain completes or changes nothing. */
+	snprintf(command, sizeof(command), "vcsctl node drain %s && sync", test->cluster);
 	if (vcsctl_is_member(test->ctl, test->cluster, nodeid)) {
 		printf("running on %s, using ssh: %s\n", test->label, command);
 		if (remote_run(test->node, false, command))
 			fprintf(stderr,
-				"Cannot make the node leave over ssh. Run \"vcsctl node drain\" on %s, which also migrates its guests. The test continues once the node has left; press Ctrl-C to abort.\n",
+				"Cannot make the node leave over ssh. Run \"vcsctl node drain\" on %s. The test continues once the node has left; press Ctrl-C to abort.\n",
 				test->label);
 	}
 	while (vcsctl_is_member(test->ctl, test->cluster, nodeid))
@@ -628,11 +623,13 @@ static int prompt_for_fence_test(const struct fence_test *test)
 
 	for_each_tested_device(device, test)
 		print_device(device);
-	fprintf(stderr, "%s will unmount GFS2 and lose %s.\n"
+	fprintf(stderr, "%s will %s.\n"
 			"If fence.conf is wrong, ANOTHER HOST MAY LOSE %s, even this one.\n"
 			"Move critical workloads elsewhere before you continue.\n",
 		node_label_with_id(test->ctl, test->cluster, test->node->nodeid),
-		storage ? "disk access" : "power", storage ? "DISK ACCESS" : "POWER");
+		storage ? "unmount GFS2 and lose disk access" :
+			  "migrate its guests, unmount GFS2 and lose power",
+		storage ? "DISK ACCESS" : "POWER");
 	return prompt_to_confirm_node_name(test->ctl, test->cluster, test->node->nodeid, "test it",
 					   "tested");
 }

@@ -21,6 +21,7 @@
 /* Remote commands use the administrator's ssh login; the cluster key grants no shell access. */
 
 #define SSH			"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
+#define UNMOUNT			"umount -a -t gfs2 && sync"
 #define REMOTE_TIMEOUT_MS	180000	/* allows for a minute of multipath retries */
 
 static int spawn_and_wait(const char *const *argv)
@@ -110,6 +111,6 @@ int record_passed_test(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
 	if (fence_record_write(cluster, nodeid, digest, time(NULL), 0))
 		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result in " FENCE_RECORD_DIR ": %s",
-			   strerror(errno));
+	return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result in %s: %s",
+			   FENCE_RECORD_DIR, strerror(errno));
 }

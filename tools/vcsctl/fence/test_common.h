@@ -7,7 +7,6 @@
 #include "vcsctl/config/conf.h"
 
 #define REMOTE_UNKNOWN		255	/* ssh failed, so the remote exit status is unknown */
-#define UNMOUNT			"umount -a -t gfs2 && sync"
 #define RETURN_TIMEOUT_S	900	/* time allowed for the target to boot */
 
 /* Run @command on @node, by ssh unless @is_local. Returns the exit status or REMOTE_UNKNOWN. */

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* When a missing reservation key proves a fence (safety.rst, S3), against a simulated disk. */
+#define scsi_pr_in	disk_pr_in
+#define scsi_pr_out	disk_pr_out
+#include "lib/fence_keys.c"
+#include "test.h"
+
+enum { OWN = 0xa1, OTHER, VICTIM, WRITE_EXCLUSIVE = 1 };
+
+static struct disk {
+	uint8_t type;
+	uint8_t keys[5];	/* ends with 0 */
+	bool ignores_preempt;
+} disk;
+
+int disk_pr_in(int, uint8_t action, void *reply, uint16_t len)
+{
+	uint8_t *bytes = memset(reply, 0, len);
+
+	if (action == SCSI_PR_READ_RESERVATION) {
+		bytes[7] = disk.type ? 16 : 0;
+		bytes[21] = disk.type;
+		return 8 + bytes[7];
+	}
+	for (const uint8_t *key = disk.keys; *key; key++) {
+		bytes[7] += 8;
+		bytes[7 + bytes[7]] = *key;
+	}
+	return 8 + bytes[7];
+}
+
+int disk_pr_out(int, const struct scsi_pr_out *command)
+{
+	uint8_t *to = disk.keys;
+
+	assert_int_equal(command->action, SCSI_PR_PREEMPT_AND_ABORT);
+	assert_int_equal(command->key, OWN);
+	for (const uint8_t *key = disk.keys; *key; key++)
+		if (*key != command->action_key || disk.ignores_preempt)
+			*to++ = *key;
+	*to = 0;
+	return 0;
+}
+
+static bool fences(struct disk state)
+{
+	disk = state;
+	return !preempt_on_path(0, &(struct device){ .own_key = OWN, .key = VICTIM });
+}
+
+static void key_is_preempted_on_every_path(void **)
+{
+	assert_true(fences((struct disk){
+		SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS, { VICTIM, OWN, VICTIM, OTHER }, false,
+	}));
+	assert_memory_equal(disk.keys, ((uint8_t[]){ OWN, OTHER, 0 }), 3);
+	assert_true(fences(disk));
+}
+
+static void fenced_node_cannot_fence(void **)
+{
+	assert_false(fences((struct disk){ SCSI_PR_WRITE_EXCLUSIVE_ALL, { OTHER }, false }));
+}
+
+static void missing_key_is_no_fence_without_a_reservation_for_registrants(void **)
+{
+	assert_false(fences((struct disk){ 0, { OWN }, false }));
+	assert_false(fences((struct disk){ WRITE_EXCLUSIVE, { OWN }, false }));
+}
+
+static void key_that_survives_its_preemption_is_no_fence(void **)
+{
+	assert_false(fences((struct disk){ SCSI_PR_WRITE_EXCLUSIVE_ALL, { OWN, VICTIM }, true }));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(key_is_preempted_on_every_path),
+		cmocka_unit_test(fenced_node_cannot_fence),
+		cmocka_unit_test(missing_key_is_no_fence_without_a_reservation_for_registrants),
+		cmocka_unit_test(key_that_survives_its_preemption_is_no_fence),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
