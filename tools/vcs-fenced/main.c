@@ -32,7 +32,7 @@ static struct fenced fenced;
 static struct watch signals;
 
 static const char usage_text[] = "usage: vcs-fenced [-f] [-c FILE]\n"
-"       vcs-fenced -t [-c FILE] [NODE]\n"
+"       vcs-fenced -t|-n [-c FILE] [NODE]\n"
 "\n"
 "Runs fence agents on behalf of the Virtual Cluster Switch.\n"
 "\n"
@@ -40,6 +40,7 @@ static const char usage_text[] = "usage: vcs-fenced [-f] [-c FILE]\n"
 "  -f, --foreground      do not detach, and log to standard error\n"
 "  -t, --test            check the file, query each fence device, and exit;\n"
 "                        with a NODE name or ID, query only its devices\n"
+"  -n, --validate        like -t, but contact no fence device\n"
 "  -h, --help            print this help\n";
 
 /*
@@ -54,6 +55,7 @@ struct test_targets {
 	const char *node;
 	struct target **targets;
 	size_t nr;
+	const struct target *validated;	/* the target that validate_target() is checking */
 	bool incomplete;	/* a cluster file has a syntax error */
 	bool failed;		/* a device has failed its query */
 };
@@ -103,6 +105,35 @@ static void print_device_status(void *arg, const struct device_status *status)
 		printf("  agent output: %s\n", line);
 	fflush(stdout);
 	list->failed |= !status->ok;
+}
+
+static void print_invalid_device(void *arg, const struct fence_step *step)
+{
+	struct test_targets *list = arg;
+
+	print_device_status(list, &(struct device_status){
+		.target = list->validated, .device = step->device, .text = step->text,
+		.details = step->details,
+	});
+}
+
+static void validate_target(struct test_targets *list, const struct target *target)
+{
+	char text[CONFIG_ERROR_MAX];
+
+	list->validated = target;
+	if (target->duplicate_nodeid) {
+		snprintf(text, sizeof(text), CONFIG_MSG_DUPLICATE,
+			 format_node_section(target->duplicate_nodeid,
+					     target->duplicate_name).text);
+		print_invalid_device(list, &(struct fence_step){
+			.device = target->devices, .text = text, .details = "",
+		});
+	}
+	fence_run_wait(&(struct fence_order){
+		.verb = FENCE_VALIDATE_DISKS, .target = target, .devices = ALL_DEVICES,
+		.finished = print_invalid_device, .arg = list,
+	});
 }
 
 static void add_test_target(struct test_targets *list, const char *cluster, uint32_t nodeid)
@@ -193,7 +224,8 @@ static void warn_if_default_device_unusable(const struct config *config)
 	target_free(other);
 }
 
-static int test_devices(const char *path, const struct config *config, const char *node)
+static int test_devices(const char *path, const struct config *config, const char *node,
+			bool offline)
 {
 	char *dir = strndupa(path, strrchr(path, '/') - path);
 	struct test_targets list = { .config = config, .dir = dir, .node = node };
@@ -202,8 +234,13 @@ static int test_devices(const char *path, const struct config *config, const cha
 	for (i = 0; i < config->nr_nodes; i++)
 		add_test_target(&list, config->nodes[i].cluster, config->nodes[i].nodeid);
 	add_test_targets_from_dir(&list);
-	fence_query_devices(list.targets, list.nr, print_device_status, &list);
-	if (!node)
+	if (offline) {
+		for (i = 0; i < list.nr; i++)
+			validate_target(&list, list.targets[i]);
+	} else {
+		fence_query_devices(list.targets, list.nr, print_device_status, &list);
+	}
+	if (!node && !offline)
 		warn_if_default_device_unusable(config);
 	if (!list.nr && node)
 		warnx("no devices were tested: %s has no device for node \"%s\"", path, node);
@@ -213,7 +250,7 @@ static int test_devices(const char *path, const struct config *config, const cha
 	for (i = 0; i < list.nr; i++)
 		target_free(list.targets[i]);
 	free(list.targets);
-	return list.failed || !list.nr || list.incomplete;
+	return list.failed || (!offline && (!list.nr || list.incomplete));
 }
 
 /* Opens /dev/null on any closed fd 0-2, because starting an agent redirects those fds. */
@@ -268,18 +305,19 @@ int main(int argc, char **argv)
 		{ "config", required_argument, NULL, 'c' },
 		{ "foreground", no_argument, NULL, 'f' },
 		{ "test", no_argument, NULL, 't' },
+		{ "validate", no_argument, NULL, 'n' },
 		{ "help", no_argument, NULL, 'h' },
 		{ 0 }
 	};
 	const char *path = DEFAULT_CONFIG, *node = NULL;
 	char error[CONFIG_ERROR_MAX];
-	bool foreground = false, test = false;
+	bool foreground = false, test = false, offline = false;
 	int c;
 
 	open_standard_fds();
 	/* Reset SIGCHLD: if it were inherited as ignored, agent exit statuses would be lost. */
 	signal(SIGCHLD, SIG_DFL);
-	while ((c = getopt_long(argc, argv, "c:fth", options, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "c:ftnh", options, NULL)) != -1) {
 		switch (c) {
 		case 'c':
 			path = optarg;
@@ -287,8 +325,10 @@ int main(int argc, char **argv)
 		case 'f':
 			foreground = true;
 			break;
+		case 'n':
 		case 't':
 			test = true;
+			offline = c == 'n';
 			break;
 		case 'h':
 			fputs(usage_text, stdout);
@@ -314,5 +354,5 @@ int main(int argc, char **argv)
 		return run_daemon(foreground);
 	if (fenced.config->readable_by_others)
 		warnx("%s: " CONFIG_MSG_READABLE, fenced.path);
-	return test_devices(fenced.path, fenced.config, node);
+	return test_devices(fenced.path, fenced.config, node, offline);
 }
