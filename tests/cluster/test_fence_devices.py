@@ -19,12 +19,12 @@ echo "$input" | /tmp/fence_lab
 AGENT_THAT_REPORTS_NODE_3_OFF = '''#!/bin/sh
 input=$(cat)
 case $input in
-action=status*port=3*) exit 2 ;;
+action=status*nodeid=3*) exit 2 ;;
 esac
 echo "$input" | /tmp/fence_lab
 '''
 AGENT_WITH_CABLE_TO_SPARE = f'''#!/bin/sh
-sed s/^port=3$/port={SPARE}/ | /tmp/fence_lab
+sed s/^nodeid=3$/nodeid={SPARE}/ | /tmp/fence_lab
 '''
 AGENT_THAT_FAILS_AFTER_OFF = '''#!/bin/sh
 input=$(cat)
@@ -121,7 +121,7 @@ def test_device_that_later_reports_off_stays_distrusted_after_its_node_rejoins(l
     lab.hosts[3].kill('off 3 by 1')
     since = lab.cursor()
     output = lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
-    assert f'is NOT used: it failed a fence test or {DISTRUSTED}' in output
+    assert f'is NOT used: the fence device failed a fence test or {DISTRUSTED}' in output
     cluster.wait_replay(3, since)
     lab.network.heal()
     lab.boot(SPARE)
