@@ -129,8 +129,8 @@ def test_package_upgrade_fails_if_a_member_can_no_longer_fence(shell, configure,
     """The device is unreachable, which must not hold up an upgrade."""
     configure(f'[ $action = metadata ] || exit 1\n{METADATA}', '[default]\nagent={agent}\n' + nodes)
     script = (support.TOP / 'debian/vcs-tools.postinst').read_text().split('\n\n')[-1]
-    for path, local in (('/run/systemd/system', '.'), ('/etc/vcs/', ''), ('/sys/cluster', 'cluster'),
-                        ('--validate', '--validate -c fence.conf')):
+    for path, local in (('/run/systemd/system', '.'), ('/etc/vcs/', ''),
+                        ('/sys/cluster', 'cluster'), ('--validate', '--validate -c fence.conf')):
         script = script.replace(path, local)
     write('postinst', script)
     shell('mkdir -p cluster' + '/alpha' * in_cluster)

@@ -137,8 +137,8 @@ def test_plug_is_not_guessed(devices):
 
 
 def test_second_device_with_the_same_agent_is_checked_too(devices):
-    conf = ''.join(f'[device {name}]\nagent = /usr/sbin/fence_apc_snmp\noption.ip = 192.0.2.{host}\n'
-                   for name, host in (('a', 201), ('b', 202)))
+    conf = ''.join(f'[device {name}]\nagent = /usr/sbin/fence_apc_snmp\n'
+                   f'option.ip = 192.0.2.{host}\n' for name, host in (('a', 201), ('b', 202)))
     assert 'needs a plug' in devices.fence(
         conf + '[node 3]\nretries = 0\nlevel = a b\na.plug = 7\n', 'none')
     assert not devices.switched()
@@ -208,7 +208,8 @@ def test_password_reaches_no_log(devices, fault, from_script):
 def test_agent_removes_one_pair_of_double_quotes(devices):
     """vcs-fence.conf(5) describes this. A password must be redacted in either form."""
     snmpwalk = devices.write('snmpwalk', '#!/bin/sh\nwhile [ "$1" != -A ]; do shift; done\n'
-                             f'echo "$2" >{devices.state}/received\necho "Error $2"; exit 1\n', 0o700)
+                             f'echo "$2" >{devices.state}/received\n'
+                             'echo "Error $2"; exit 1\n', 0o700)
     for written, received in (f'"{SECRET}"', SECRET), (f'""{SECRET}""', f'"{SECRET}"'):
         output = devices.fence(
             PDU + f'option.snmp_version = 3\noption.snmpwalk_path = {snmpwalk}\n'

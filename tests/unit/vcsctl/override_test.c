@@ -283,14 +283,14 @@ static void override_warns_vcs_dlm_lacks_disk_heartbeats(void **state)
  * Returns the result of an override for nodes 2 and 3. Node 2 has the plugs @left and @right, and
  * node 3 is off.
  */
-static int verify_two_nodes_off(const char *left, const char *right)
+static int verify_two_nodes_off_with(const char *levels, const char *left, const char *right)
 {
 	static const uint32_t nodeids[] = { 2, 3 };
 	FILE *file = begin_fence_conf();
 	struct vcsctl ctl = { 0 };
 
-	fprintf(file, "[node 2]\nleft.plug=%s\nright.plug=%s\nlevel=left right\n"
-		"[node 3]\nleft.plug=off3\nlevel=left\n", left, right);
+	fprintf(file, "[node 2]\nleft.plug=%s\nright.plug=%s\n%s\n"
+		"[node 3]\nleft.plug=off3\nlevel=left\n", left, right, levels);
 	fclose(file);
 	kernel_nodelist.nr = ARRAY_SIZE(nodeids);
 	for (size_t i = 0; i < ARRAY_SIZE(nodeids); i++)
@@ -299,6 +299,11 @@ static int verify_two_nodes_off(const char *left, const char *right)
 			.addr.s6_addr = { nodeids[i] }, .links.addr[1].family = AF_INET6,
 		};
 	return override_verify_and_fence(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
+}
+
+static int verify_two_nodes_off(const char *left, const char *right)
+{
+	return verify_two_nodes_off_with("level=left right", left, right);
 }
 
 /* Node 4 was missing when quorum was forced. Nodes 2 and 3 have just sent heartbeats. */
@@ -345,6 +350,8 @@ static void override_is_refused_if_any_device_stays_on(void **state)
 {
 	assert_int_equal(verify_two_nodes_off("on", "off"), VCSCTL_ERROR);
 	assert_int_equal(verify_two_nodes_off("off", "on"), VCSCTL_ERROR);
+	assert_int_equal(verify_two_nodes_off_with("level=left\nlevel=right", "on", "off"),
+			 VCSCTL_ERROR);
 }
 
 /*
