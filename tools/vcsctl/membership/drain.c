@@ -16,6 +16,7 @@
 #include <unistd.h>
 #include "lib/dlm_group.h"
 #include "lib/fence_distrust.h"
+#include "lib/fence_record.h"
 #include "lib/file.h"
 #include "lib/gfs2_mounts.h"
 #include "lib/guestd_client.h"
@@ -54,7 +55,8 @@ static bool listener_ends_in_drain(const char *cluster, const json_t *listener)
 	if (!lockspace)
 		return !strcmp(vcs_json_str(listener, "level"), "observer") ||
 		       !strcmp(name, DLM_HEALTH_GROUP) || !strcmp(name, GUESTD_GROUP) ||
-		       !strcmp(name, DRAIN_LOCK) || starts_with(name, DISTRUST_GROUP_PREFIX);
+		       !strcmp(name, DRAIN_LOCK) || starts_with(name, DISTRUST_GROUP_PREFIX) ||
+		       starts_with(name, FENCE_RECORD_GROUP_PREFIX);
 	snprintf(path, sizeof(path), "/sys/fs/gfs2/%s:%s/id", cluster, lockspace);
 	return file_read_devno(&dev, path) && gfs2_mounts_find(mount_is_of_device, &dev);
 }

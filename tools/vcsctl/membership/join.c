@@ -121,11 +121,15 @@ static int unfence_with_all_devices(const struct join_request *join, uint32_t no
 	if (!config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	target = config_build_target(config, join->cluster, nodeid);
-	if (target && fence_run_wait(&(struct fence_order){
+	if (target) {
+		struct fence_order order = {
 			.verb = FENCE_ON, .target = target, .finished = report_unfence_step,
 			.devices = target_devices_of_kind(target, FENCE_KIND_STORAGE),
-		}).result != VCS_FENCE_SUCCESS)
-		ret = VCSCTL_ERROR;
+		};
+
+		if (fence_run_wait(&order).result != VCS_FENCE_SUCCESS)
+			ret = VCSCTL_ERROR;
+	}
 	target_free(target);
 	config_free(config);
 	return ret;
