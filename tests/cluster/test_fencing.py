@@ -18,7 +18,11 @@ exec {AGENT}
 # This agent fails once. On the retry, it hangs before it contacts the power switch.
 HANGING_AGENT = '''#!/bin/sh
 input=$(cat)
-case $input in action=status*) exit 1 ;; esac
+case $input in
+*action=status*) exit 1 ;;
+*action=off*) ;;
+*) echo "$input" | /usr/sbin/fence_real; exit ;;
+esac
 mkdir /run/tried 2>/dev/null && exit 1
 echo "fence_lab: hangs" >/dev/kmsg
 until [ -e /run/continue ]; do

@@ -14,7 +14,7 @@
 #define ALL_NODES	(BIT(NODES + 1) - BIT(1))
 
 /* Sets of nodes are masks of BIT(nodeid). */
-static u32 next_node(u32 nodeid, u32 set)
+static u32 next_in_set(u32 nodeid, u32 set)
 {
 	while (++nodeid <= NODES)
 		if (set & BIT(nodeid))
@@ -23,7 +23,7 @@ static u32 next_node(u32 nodeid, u32 set)
 }
 
 #define for_each_in_set(nodeid, set) \
-	for ((nodeid) = next_node(0, set); (nodeid); (nodeid) = next_node(nodeid, set))
+	for ((nodeid) = next_in_set(0, set); (nodeid); (nodeid) = next_in_set(nodeid, set))
 
 static struct vcs_groups *groups;
 static struct vcs_group *group;

@@ -23,14 +23,17 @@ MODES = {
     'crash': 'makes the agent die of a signal',
 }
 
+# The first status query within this time confirms an "off", even if the host runs: the switch may
+# be lying, or a test may have booted the host again, faster than anyone could.
+CONFIRMATION_SECONDS = 2
+
 
 class PowerSwitch:
     def __init__(self, lab):
         self._lab = lab
         self._modes = {None: 'normal'}
-        # The pairs of requester and target whose next status query confirms a fence that has left
-        # the target running.
-        self._unconfirmed = set()
+        # {(requester, target): the time until which a status query confirms the last "off"}
+        self._unconfirmed = {}
 
     def set_mode(self, mode, target=None):
         """Choose how off, on and reboot behave for one target, or for all."""
@@ -59,12 +62,12 @@ class PowerSwitch:
         host = self._lab.hosts[target]
         mark = f'off {target} by {requester}'
         if action != 'status':
-            self._unconfirmed.discard((requester, target))
-            if action == 'off' and self._mode(host) in ('lying', 'storage'):
-                self._unconfirmed.add((requester, target))
-            return self._apply_power_action(host, action, mark)
-        if (requester, target) in self._unconfirmed:
-            self._unconfirmed.remove((requester, target))
+            self._unconfirmed.pop((requester, target), None)
+            reply = self._apply_power_action(host, action, mark)
+            if action == 'off' and reply == 'ok':
+                self._unconfirmed[requester, target] = self._lab.now() + CONFIRMATION_SECONDS
+            return reply
+        if self._lab.now() < self._unconfirmed.pop((requester, target), 0):
             return 'ok off'
         if host.state != 'off':
             return 'ok on'
