@@ -27,8 +27,10 @@ level = san board
 SIGNALLING_AGENT = '''\
 #!/bin/sh
 input=$(cat)
-case $input in action=status*) exit 1 ;; esac
-for signal in HUP INT PIPE TERM; do kill -$signal $(cat /tmp/pid); done
+case $input in
+*action=status*) exit 1 ;;
+*action=off* | *action=on*) for signal in HUP INT PIPE TERM; do kill -$signal $(cat /tmp/pid); done
+esac
 echo "$input" | /usr/sbin/fence_lab
 '''
 FILL_LOG_DISK = '''
@@ -139,7 +141,7 @@ def test_vcsctl_check_and_fence_test_report_each_injected_fault(lab):
     first.run(FILL_LOG_DISK)
     assert_check_reports(
         first,
-        'WARN  node2     fence device: ok, but the agent cannot report the power status',
+        'FAIL  node2     fence device: .*there is no node 9',
         'WARN  node2     TCP port 21064 is reachable; the reverse direction was not tested',
         'FAIL  clock     the clock of node2 is (1 h 0|59) min.* ahead of the local clock',
         'FAIL  disk      /var/log is full')
