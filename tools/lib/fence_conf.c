@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "../../include/vcs_fnv.h"
+#include "fence_address.h"
 #include "fence_agent.h"
 #include "fence_conf.h"
 
@@ -75,11 +76,6 @@ const struct section *config_find_section(const struct config *config,
 	return NULL;
 }
 
-bool option_is_password(const struct option_pair *option)
-{
-	return option->secret && strcmp(option->name, "key");
-}
-
 const char *device_get_option(const struct device *device, const char *name)
 {
 	size_t i;
@@ -138,48 +134,6 @@ uint64_t device_address_digest(const struct device *device)
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		hash = hash_string(hash, device_get_option(device, names[i]) ?: "");
 	return hash;
-}
-
-/* Returns true if two lists of plugs, either of which may be NULL, are equal or overlap. */
-static bool plugs_overlap(const char *a, const char *b)
-{
-	for (size_t len; a && b && *a; a += len + !!a[len]) {
-		a += strspn(a, " ");
-		len = strcspn(a, ",");
-		for (const char *at = b; at; at = strchr(at, ',')) {
-			at += strspn(at, ", ");
-			if (len && len == strcspn(at, ",") && !strncmp(a, at, len))
-				return true;
-		}
-	}
-	return !a && !b;
-}
-
-/*
- * Returns true if both devices control the same host, that is, if they have the same name, agent
- * and options, and a plug in common. Passwords are ignored.
- *
- * A device that has no plug and no "ip", "ipaddr" or "key" option never matches, because only the
- * metadata of its agent can tell how it finds the node.
- */
-static bool devices_control_same_host(const struct device *a, const struct device *b)
-{
-	return (a->plug || device_get_option(a, "ip") || device_get_option(a, "ipaddr") ||
-		device_get_option(a, "key")) &&
-	       strings_equal(a->name, b->name) && plugs_overlap(a->plug, b->plug) &&
-	       have_same_agent_and_options(a, b);
-}
-
-/* Returns true if a device in section @a controls the same host as a device in section @b. */
-static bool sections_control_same_host(const struct section *a, const struct section *b)
-{
-	size_t i, j;
-
-	for (i = 0; i < a->nr_devices; i++)
-		for (j = 0; j < b->nr_devices; j++)
-			if (devices_control_same_host(&a->devices[i], &b->devices[j]))
-				return true;
-	return devices_control_same_host(&a->own, &b->own);
 }
 
 static const struct section *find_section_for_node(const struct config *config, const char *cluster,
@@ -241,24 +195,42 @@ static void mark_shared_options(struct device *device, const struct section *sec
 		device->options[i].shared = shared && device->options[i].inherited;
 }
 
+static struct target *build_marked_target(const struct config *config,
+					  const struct section *section, uint32_t nodeid)
+{
+	struct build_error error;
+	struct target *target = target_build(config, section, nodeid, &error);
+
+	for (size_t i = 0; target && i < target->nr_devices; i++)
+		mark_shared_options(&target->devices[i], section, config);
+	return target;
+}
+
+static bool targets_switch_same_machine(const struct target *a, const struct target *b)
+{
+	for (size_t i = 0; i < a->nr_devices; i++)
+		for (size_t j = 0; j < b->nr_devices; j++)
+			if (devices_switch_same_machine(&a->devices[i], &b->devices[j]))
+				return true;
+	return false;
+}
+
 struct target *config_build_target(const struct config *config, const char *cluster,
 				   uint32_t nodeid)
 {
 	const struct section *section = find_section_for_node(config, cluster, nodeid);
-	struct build_error error;
-	struct target *target;
-	size_t i;
+	struct target *target = build_marked_target(config, section, nodeid);
 
-	target = target_build(config, section, nodeid, &error);
-	for (i = 0; target && i < target->nr_devices; i++)
-		mark_shared_options(&target->devices[i], section, config);
-	for (i = 0; target && section->nodeid && i < config->nr_nodes; i++) {
-		const struct section *other = &config->nodes[i];
+	for (size_t i = 0; target && section->nodeid && i < config->nr_nodes; i++) {
+		const struct section *node = &config->nodes[i];
+		struct target *other;
 
-		if (other != section &&
-		    other == find_section_for_node(config, cluster, other->nodeid) &&
-		    sections_control_same_host(section, other))
-			target->duplicate_nodeid = other->nodeid;
+		if (node == section || node != find_section_for_node(config, cluster, node->nodeid))
+			continue;
+		other = build_marked_target(config, node, node->nodeid);
+		if (other && targets_switch_same_machine(target, other))
+			target->duplicate_nodeid = node->nodeid;
+		target_free(other);
 	}
 	return target;
 }
@@ -325,6 +297,7 @@ static bool inherit_all_settings(struct device *to, const struct device *from, b
 			.name = xstrdup(from->options[i].name),
 			.value = xstrdup(from->options[i].value),
 			.secret = from->options[i].secret, .inherited = !is_own,
+			.for_other_agent = from->agent && strcmp(from->agent, to->agent),
 		};
 	}
 	return true;
@@ -583,6 +556,7 @@ void target_free(struct target *target)
 	for (i = 0; i < target->nr_devices; i++)
 		device_free_contents(&target->devices[i]);
 	free(target->devices);
+	free(target->known_keys);
 	free(target->cluster);
 	free(target);
 }

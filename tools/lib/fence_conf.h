@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 #include "ini_file.h"
 #include "node_label.h"
 
@@ -23,6 +24,7 @@ struct option_pair {
 	bool secret;		/* the value must not be logged */
 	bool inherited;		/* not from the node's own section */
 	bool shared;		/* other nodes inherit it as well */
+	bool for_other_agent;	/* inherited from a section that names another agent */
 };
 
 /* A fence device and its agent. */
@@ -42,6 +44,7 @@ struct device {
 	/* The option that passes @plug to the agent. If NULL, "nodename" and "port" do. */
 	const char *plug_option;
 	uint64_t key, own_key;	/* the reservation keys of the node and of this host, or 0 */
+	const uint64_t *known_keys;	/* borrowed from the target */
 	size_t nr_options;
 	struct option_pair options[CONFIG_OPTIONS_MAX];
 };
@@ -92,7 +95,7 @@ struct target {
 	uint32_t nodeid;
 	/* The cluster name in a [node CLUSTER/N] header, or NULL if the header has none. */
 	char *cluster;
-	/* ID of another node that is configured with the same device and plug, or 0 */
+	/* ID of another node that has a device that switches the same machine, or 0 */
 	uint32_t duplicate_nodeid;
 	/* The name of the node @duplicate_nodeid. The caller fills it in. */
 	char duplicate_name[NODE_NAME_SIZE];
@@ -100,6 +103,7 @@ struct target {
 	int retry_delay;	/* in seconds */
 	size_t nr_devices;
 	struct device *devices;	/* sorted by level */
+	uint64_t *known_keys;	/* the reservation keys of all nodes, ending with 0; or NULL */
 };
 
 /* Exists while vcs-fenced finds an error in fence.conf, and holds one line that describes it. */
@@ -138,11 +142,16 @@ bool fence_conf_changed_since_version(json_t *user_data, int64_t stored_version)
 struct target *config_build_target(const struct config *config, const char *cluster,
 				   uint32_t nodeid);
 void target_free(struct target *target);
+
 /*
  * Returns true if @option holds a password. The option "key" does not count, because it holds a
  * SCSI reservation key.
  */
-bool option_is_password(const struct option_pair *option);
+static inline bool option_is_password(const struct option_pair *option)
+{
+	return option->secret && strcmp(option->name, "key");
+}
+
 /* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
 bool have_same_agent_and_options(const struct device *a, const struct device *b);
 /* Returns a hash that identifies a device and its plug. Passwords are not hashed. */

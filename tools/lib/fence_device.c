@@ -6,12 +6,14 @@
  * take a boolean of "0" as set, and do not all handle a list of plugs. Each of these can switch off
  * the wrong machine, so an agent only gets input that has one possible meaning.
  */
+#include <err.h>
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include "fence_address.h"
 #include "fence_agent.h"
 #include "fence_device.h"
 #include "text.h"
@@ -28,12 +30,16 @@ static const struct exception {
 	const char *option;	/* if set, @refusal applies only with this boolean option */
 	bool is_heuristic, needs_crash, uses_keys, needs_aptpl;
 	bool takes_plug;	/* although the agent has the option port_as_ip */
+	bool plug_is_optional;
+	bool runs_virsh, off_is_ambiguous;
 } exceptions[] = {
 	{ "fence_sbd", .refusal =
 	  "reports success even if no sbd daemon runs on the node: use a power or storage agent" },
 	{ "fence_dummy", .refusal = FENCES_NOTHING },
 	{ "fence_compute", .refusal = FENCES_NOTHING },
 	{ "fence_evacuate", .refusal = FENCES_NOTHING },
+	{ "fence_crosslink", .refusal =
+	  "takes a node that does not answer a ping for off: use a power or storage agent" },
 	{ "fence_azure_arm", .option = "network_fencing",
 	  .refusal = "leaves the node running with network_fencing: delete that option" },
 	{ "fence_skalar", .option = "graceful",
@@ -44,6 +50,10 @@ static const struct exception {
 	{ "fence_mpath", .uses_keys = true },
 	{ "fence_powerman", .takes_plug = true },
 	{ "fence_vmware", .takes_plug = true },
+	{ "fence_drac5", .plug_is_optional = true },
+	{ "fence_openstack", .plug_is_optional = true },
+	{ "fence_virsh", .runs_virsh = true },
+	{ "fence_lpar", .off_is_ambiguous = true },
 };
 
 static const char *agent_name(const struct fence_device *device)
@@ -108,6 +118,8 @@ static void add_option(struct fence_device *device, const struct device *conf, s
 
 	/* A verbose agent logs its command lines and dialogs, passwords included. */
 	if (!strcmp(option.name, "verbose") || option_names_match(option.name, "verbose_level"))
+		return;
+	if (!parameter && device->metadata->name && option.for_other_agent)
 		return;
 	if (!strncmp(option.name, "pcmk_", 5))
 		refuse(device, "ignores Pacemaker's %s: see vcs-fence.conf(5) for its equivalent",
@@ -189,14 +201,12 @@ static bool has_parameter(const struct fence_device *device, const char *name)
 	return agent_find_parameter(device->metadata, name);
 }
 
-static bool has_address_of_its_own(const struct device *input)
+/* In the OpenStack agent, "uuid" is another name for the plug. */
+static bool plug_may_be_omitted(const struct fence_device *device,
+				const struct exception *exception)
 {
-	for (size_t i = 0; i < input->nr_options; i++)
-		if (!input->options[i].shared && !input->options[i].secret &&
-		    strcmp(input->options[i].name, "username") &&
-		    !strstr(input->options[i].name, "passw"))
-			return true;
-	return false;
+	return exception->plug_is_optional &&
+	       (!has_parameter(device, "uuid") || device_get_option(&device->input, "uuid"));
 }
 
 static void choose_plugs(struct fence_device *device, const struct device *conf,
@@ -219,6 +229,11 @@ static void choose_plugs(struct fence_device *device, const struct device *conf,
 	else if (has_parameter(device, "nodename"))
 		input->plug_option = "nodename";
 
+	if (!conf->has_plug && plug_may_be_omitted(device, exception))
+		input->plug_option = NULL;
+	if (conf->has_plug && exception->plug_is_optional && device_get_option(input, "uuid"))
+		refuse(device, "ignores the plug if option.uuid is set: delete one");
+
 	if (conf->has_plug && input->plug_option) {
 		/* fence_kdump takes a list of the node's addresses, and needs only one to match. */
 		split_plugs(device, conf->plug, device->needs_crash ? "" : separator);
@@ -229,10 +244,47 @@ static void choose_plugs(struct fence_device *device, const struct device *conf,
 		device->plugs[0] = conf->plug;
 	} else if (input->plug_option) {
 		refuse(device, "needs a plug: set it in [node %s]", conf->plug);
-	} else if (device->kind != FENCE_KIND_NONE && !has_address_of_its_own(input)) {
-		refuse(device, "would fence one host for all nodes: set option.ip in [node %s]",
-		       conf->plug);
+	} else if (device->kind != FENCE_KIND_NONE && !device_has_own_address(input)) {
+		refuse(device, "would fence one host for all nodes: set option.%s in [node %s]",
+		       has_parameter(device, "uuid") ? "uuid" : "ip", conf->plug);
 	}
+}
+
+static void set_option(struct fence_device *device, const char *name, const char *value)
+{
+	struct device *input = &device->input;
+	size_t i = 0;
+
+	while (i < input->nr_options && strcmp(input->options[i].name, name))
+		i++;
+	if (i == CONFIG_OPTIONS_MAX) {
+		refuse(device, "has too many options");
+		return;
+	}
+	input->options[i] = (struct option_pair){ .name = (char *)name, .value = (char *)value };
+	input->nr_options = MAX(input->nr_options, i + 1);
+}
+
+/*
+ * fence_virsh takes every reply to "virsh domstate" that it does not know for "off", and then does
+ * not destroy the guest: "pmsuspended", "in shutdown", a translation, or a refusal by sudo. It puts
+ * sudo_path in front of each command for the hypervisor's shell, so that is where a function can
+ * reduce the replies to "shut off", "running" and errors. The agent also reads the echo of the
+ * command, which therefore must not contain the word "error" with a colon.
+ */
+static void filter_virsh_replies(struct fence_device *device)
+{
+	const char *sudo = device_get_option(&device->input, "use_sudo") ?
+			   option_or_default(device, "sudo_path") ?: "sudo" : "";
+	size_t len = snprintf(device->virsh_prefix, sizeof(device->virsh_prefix),
+			      "v() { r=$(LC_ALL=C %s \"$@\" 2>&1) || r=\"$r error\"':'; %s; }; v",
+			      sudo,
+			      "case $2/$r in *'shut off'*|*error[:]*) ;; domstate/*) r=running;; esac; echo \"$r\"");
+
+	if (len >= sizeof(device->virsh_prefix))
+		refuse(device, "has a sudo_path that is too long");
+	set_option(device, "use_sudo", "1");
+	set_option(device, "sudo_path", device->virsh_prefix);
 }
 
 /* Returns the node's reservation key, or 0. fence_mpath also accepts it as the plug. */
@@ -284,6 +336,7 @@ void fence_device_init(struct fence_device *device, const struct device *conf,
 	device->has_status = metadata->name ? metadata->has_status : conf->verify;
 	device->needs_crash = exception->needs_crash;
 	device->uses_keys = exception->uses_keys;
+	device->off_is_ambiguous = exception->off_is_ambiguous;
 
 	if (exception->refusal && !exception->option)
 		refuse(device, "%s", exception->refusal);
@@ -302,6 +355,8 @@ void fence_device_init(struct fence_device *device, const struct device *conf,
 		check_keys(device, conf, exception);
 	else
 		choose_plugs(device, conf, exception);
+	if (exception->runs_virsh)
+		filter_virsh_replies(device);
 }
 
 enum fence_kind device_kind(const struct device *conf)
@@ -338,6 +393,28 @@ uint64_t target_max_attempt_ms(const struct target *target)
 	return ms;
 }
 
+static void find_known_keys(struct target *target, const struct config *config, const char *cluster)
+{
+	uint64_t *keys = calloc(config->nr_nodes * TARGET_DEVICES_MAX + 1, sizeof(*keys));
+	struct fence_device device;
+
+	if (!keys)
+		errx(1, "out of memory");
+	target->known_keys = keys;
+	for (size_t i = 0; i < target->nr_devices; i++)
+		target->devices[i].known_keys = keys;
+	for (size_t i = 0; i < config->nr_nodes; i++) {
+		struct target *node = config_build_target(config, cluster, config->nodes[i].nodeid);
+
+		for (size_t j = 0; node && j < node->nr_devices; j++) {
+			fence_device_init(&device, &node->devices[j], NULL);
+			if (device.input.key)
+				*keys++ = device.input.key;
+		}
+		target_free(node);
+	}
+}
+
 void target_find_own_keys(struct target *target, const struct config *config, const char *cluster,
 			  uint32_t self)
 {
@@ -346,6 +423,8 @@ void target_find_own_keys(struct target *target, const struct config *config, co
 
 	for (size_t i = 0; own && i < own->nr_devices; i++) {
 		fence_device_init(&device, &own->devices[i], NULL);
+		if (device.uses_keys && !target->known_keys)
+			find_known_keys(target, config, cluster);
 		for (size_t j = 0; j < target->nr_devices; j++) {
 			struct device *other = &target->devices[j];
 

@@ -21,6 +21,7 @@ struct fence_device {
 	bool has_status;	/* "status" is known to work, and must confirm each "off" */
 	bool needs_crash;	/* "off" succeeds only while the node writes a crash dump */
 	bool uses_keys;		/* VCS preempts the node's reservation key itself */
+	bool off_is_ambiguous;	/* "status" also reports "off" for states that it does not know */
 	/* The agent's input, except for the plug. Its strings are borrowed. */
 	struct device input;
 	/* One entry for each run of the agent. An agent that takes no plug has one NULL entry. */
@@ -28,6 +29,7 @@ struct fence_device {
 	size_t nr_plugs;
 	char plug_text[1024];
 	char key[20];
+	char virsh_prefix[512];
 	char error[DEVICE_ERROR_MAX];	/* why the device must not be used, or "" */
 };
 
@@ -44,7 +46,7 @@ bool device_treats_missing_as_off(const struct device *conf);
 bool target_level_is_storage(const struct target *target, size_t device);
 /* Returns the maximum duration of one fence attempt that tries all levels. */
 uint64_t target_max_attempt_ms(const struct target *target);
-/* Sets the own_key of each device of @target from the devices of the local node, @self. */
+/* Sets the own_key and the known_keys of each device of @target. @self is the local node. */
 void target_find_own_keys(struct target *target, const struct config *config, const char *cluster,
 			  uint32_t self);
 

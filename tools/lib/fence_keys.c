@@ -8,6 +8,7 @@
  */
 #include <endian.h>
 #include <glob.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,8 +95,17 @@ static bool find_paths(struct disks *disks, const char *name, bool trust_lio)
 
 struct registrations {
 	bool has_own_key, has_victim;
+	uint64_t unknown_key;	/* a key that belongs to no node, or 0 */
 	uint8_t type;		/* 0 if the disk has no reservation */
 };
+
+static bool key_is_known(const struct device *device, uint64_t key)
+{
+	for (const uint64_t *known = device->known_keys; known && *known; known++)
+		if (*known == key)
+			return true;
+	return false;
+}
 
 static bool read_registrations(int fd, const struct device *device, struct registrations *found)
 {
@@ -119,12 +129,26 @@ static bool read_registrations(int fd, const struct device *device, struct regis
 	for (size_t i = 0; i < be32toh(list.len) / sizeof(*list.keys); i++) {
 		found->has_own_key |= be64toh(list.keys[i]) == device->own_key;
 		found->has_victim |= be64toh(list.keys[i]) == device->key;
+		if (!key_is_known(device, be64toh(list.keys[i])))
+			found->unknown_key = be64toh(list.keys[i]);
 	}
 	return true;
 }
 
-/* Returns NULL if the node can no longer write to the disk (safety.rst, S3), or else the reason. */
-static const char *preempt_on_path(int fd, const struct device *device)
+static const char *describe_unknown_key(uint64_t key)
+{
+	static char text[160];
+
+	snprintf(text, sizeof(text), "the node has no key here, but may be using 0x%" PRIx64 ", %s",
+		 key, "which is not in fence.conf: correct option.key, or remove that key");
+	return text;
+}
+
+/*
+ * Returns NULL if the node can no longer write to the disk (safety.rst, S3), or else the reason.
+ * @had_key is set once the node's key has been seen on this disk.
+ */
+static const char *preempt_on_path(int fd, const struct device *device, bool *had_key)
 {
 	struct scsi_pr_out preempt = {
 		.action = SCSI_PR_PREEMPT_AND_ABORT, .key = device->own_key,
@@ -140,6 +164,9 @@ static const char *preempt_on_path(int fd, const struct device *device)
 		if (found.type != SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS &&
 		    found.type != SCSI_PR_WRITE_EXCLUSIVE_ALL)
 			return ERROR_NO_RESERVATION;
+		*had_key |= found.has_victim;
+		if (!*had_key && found.unknown_key)
+			return describe_unknown_key(found.unknown_key);
 		if (!found.has_victim)
 			return NULL;
 		if (preempted)
@@ -150,31 +177,40 @@ static const char *preempt_on_path(int fd, const struct device *device)
 	}
 }
 
-/* Each disk needs one path that works. */
-static bool preempt_on_disks(struct disks *disks, const char *name, const struct device *device)
+static bool has_disk(const struct disks *disks, const char *wwid)
 {
-	struct path *end = disks->paths + disks->nr;
+	for (size_t i = 0; i < disks->nr; i++)
+		if (!strcmp(disks->paths[i].wwid, wwid))
+			return true;
+	return false;
+}
+
+/* Each disk needs one path that works. Several volumes may be on one disk, so @done lists them. */
+static bool preempt_on_disks(const struct disks *disks, struct disks *done, const char *name,
+			     const struct device *device)
+{
+	const struct path *end = disks->paths + disks->nr;
 
 	for (const struct path *disk = disks->paths; disk < end; disk++) {
 		const char *error = "";
-		const struct path *path = disks->paths;
+		bool had_key = false;
 
-		while (strcmp(path->wwid, disk->wwid))
-			path++;
-		if (path != disk)
+		if (has_disk(done, disk->wwid))
 			continue;
-		for (; error && path < end; path++) {
+		for (const struct path *path = disk; error && path < end; path++) {
 			if (strcmp(path->wwid, disk->wwid))
 				continue;
 			int fd = scsi_pr_open(path->name);
 
-			error = preempt_on_path(fd, device);
+			error = preempt_on_path(fd, device, &had_key);
 			close(fd);
 		}
 		if (error) {
 			dprintf(2, "%s: %s\n", name, error);
 			return false;
 		}
+		if (done->nr < PATHS_MAX)
+			done->paths[done->nr++] = *disk;
 	}
 	return true;
 }
@@ -182,13 +218,14 @@ static bool preempt_on_disks(struct disks *disks, const char *name, const struct
 static int visit_disks(const struct device *device, bool preempt)
 {
 	char *names = strdupa(device_get_option(device, "devices")), *rest;
-	static struct disks disks;
+	static struct disks disks, done;
 	int status = 1;
 
+	done.nr = 0;
 	for (char *name = strtok_r(names, ", \t", &rest); name;
 	     name = strtok_r(NULL, ", \t", &rest)) {
 		if (!find_paths(&disks, name, device->trust_lio == 1) ||
-		    (preempt && !preempt_on_disks(&disks, name, device)))
+		    (preempt && !preempt_on_disks(&disks, &done, name, device)))
 			return 1;
 		status = 0;
 	}

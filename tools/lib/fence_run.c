@@ -13,6 +13,7 @@
 #include <sys/param.h>
 #include "fence_distrust.h"
 #include "fence_keys.h"
+#include "fence_list.h"
 #include "fence_run.h"
 
 #define EXIT_OFF	2	/* the exit status of "status" for a plug that is off */
@@ -224,61 +225,57 @@ static bool metadata_done(struct fence_run *run, const struct agent_result *agen
 	return true;
 }
 
-static bool is_number(const char *text, size_t len)
+/* The digests of the last plugs that this process has found switched on, and which so exist. */
+static uint64_t live_plugs[1024];
+
+static bool plug_was_live(const struct fence_device *device)
 {
-	return len && strspn(text, "0123456789") >= len;
+	uint64_t digest = device_digest(&device->input);
+
+	for (size_t i = 0; i < sizeof(live_plugs) / sizeof(*live_plugs); i++)
+		if (live_plugs[i] == digest)
+			return true;
+	return false;
 }
 
-static bool is_uuid(const char *text)
+static void note_live_plug(struct fence_run *run)
 {
-	return strlen(text) == 36 && strspn(text, "0123456789abcdefABCDEF-") == 36;
+	const struct fence_device *device = &run->slots[run->index].device;
+	static size_t nr;
+
+	run->guest_found |= current_is_hypervisor(run);
+	if (device->input.plug && !plug_was_live(device))
+		live_plugs[nr++ % (sizeof(live_plugs) / sizeof(*live_plugs))] =
+			device_digest(&device->input);
 }
 
-/*
- * Returns true if @list, with lines of the form "ID,ALIAS", rules out @plug. Agents accept names
- * that they do not list, so unless @strict, only a list of numbers can rule out a number.
- */
-static bool list_excludes_plug(const char *list, const char *separator, const char *plug,
-			       bool strict)
+static bool plug_exists(const struct fence_run *run, enum plug_listing listing)
 {
-	bool all_numbers = true, any = false;
-	size_t len = strlen(plug);
-	const char *end, *alias;
+	const struct fence_device *device = &run->slots[run->index].device;
 
-	for (const char *line = list; *line; line = end + !!*end) {
-		end = strchrnul(line, '\n');
-		alias = memmem(line, end - line, separator, strlen(separator));
-		if (!alias)
-			continue;
-		any = true;
-		all_numbers &= is_number(line, alias - line);
-		/* A chain of PDUs lists SWITCH:OUTLET. */
-		line = (const char *)memrchr(line, ':', alias - line) ?: line;
-		line += *line == ':';
-		if (is_number(line, alias - line) && is_number(plug, len) &&
-		    strtoull(line, NULL, 10) == strtoull(plug, NULL, 10))
-			return false;
-		if ((size_t)(alias - line) == len && !strncasecmp(line, plug, len))
-			return false;
-		alias += strlen(separator);
-		if ((size_t)(end - alias) == len && !strncasecmp(alias, plug, len))
-			return false;
+	/* A guest can leave its hypervisor, whereas an outlet stays. */
+	if (current_is_hypervisor(run))
+		return listing == PLUG_LISTED;
+	switch (listing) {
+	case PLUG_ABSENT:
+		return false;
+	case PLUG_NO_LIST:
+		return plug_was_live(device);
+	case PLUG_NAME_UNLISTED:
+		return run->order.verb != FENCE_PROBE;
+	default:
+		return true;
 	}
-	if (strict && !is_uuid(plug) && !strpbrk(plug, ":/"))
-		return any;
-	return any && all_numbers && is_number(plug, len);
 }
 
 /* The SNMP agents, among others, report "off" for an outlet that does not exist. */
 static bool list_done(struct fence_run *run, const struct agent_result *agent)
 {
-	const struct fence_device *device = &run->slots[run->index].device;
-	const char *plug = device->plugs[run->plug];
+	const struct device *input = &run->slots[run->index].device.input;
 	char text[AGENT_TEXT_MAX];
 
-	if (!exited_with(agent, 0) ||
-	    !list_excludes_plug(agent->reply, device_get_option(&device->input, "separator") ?: ",",
-				plug, run->order.verb == FENCE_PROBE)) {
+	if (plug_exists(run, exited_with(agent, 0) ? list_find_plug(agent->reply, input) :
+						     PLUG_NO_LIST)) {
 		run->guest_found |= current_is_hypervisor(run);
 		return true;
 	}
@@ -286,8 +283,32 @@ static bool list_done(struct fence_run *run, const struct agent_result *agent)
 		return true;
 	if (run->order.verb == FENCE_STATUS)
 		run->slots[run->index].power[run->plug] = POWER_UNKNOWN;
-	snprintf(text, sizeof(text), "the device has no plug \"%.80s\": correct fence.conf", plug);
+	if (!exited_with(agent, 0))
+		return report_agent(run, VCS_FENCE_UNKNOWN,
+				    "reports off, but the plug may not exist: list", agent);
+	snprintf(text, sizeof(text), "the device has no plug \"%.80s\": correct fence.conf",
+		 input->plug);
 	return report_refusal(run, text);
+}
+
+static bool off_done(struct fence_run *run, const struct agent_result *agent)
+{
+	enum vcs_fence_result result = result_of_action(agent);
+	struct slot *slot = &run->slots[run->index];
+	bool was_off = slot->device.has_status &&
+		       memmem(agent->output->text, agent->output->len, "Already OFF", 11);
+
+	run->outcome.maybe_off |= result != VCS_FENCE_FAILED;
+	if (result != VCS_FENCE_SUCCESS)
+		return report_agent(run, result, "off", agent);
+	if (was_off && slot->device.off_is_ambiguous)
+		return report_refusal(run,
+				      "the agent switched nothing, and takes states that it does not know for off: check the node, and run \"vcsctl fence confirm\"");
+	if (was_off || slot->device.uses_keys)
+		slot->power[run->plug] = POWER_OFF;
+	else
+		note_live_plug(run);
+	return report_agent(run, result, "off", agent);
 }
 
 static bool status_done(struct fence_run *run, const struct agent_result *agent)
@@ -297,12 +318,13 @@ static bool status_done(struct fence_run *run, const struct agent_result *agent)
 				 exited_with(agent, EXIT_OFF) ? POWER_OFF : POWER_UNKNOWN;
 
 	/* A missing key proves nothing without the checks of fence_keys_preempt(). */
-	if (run->order.verb == FENCE_STATUS && slot->device.uses_keys && power == POWER_OFF)
+	if (run->order.verb == FENCE_STATUS && power == POWER_OFF &&
+	    (slot->device.uses_keys || slot->device.off_is_ambiguous))
 		return true;
 	slot->power[run->plug] = power;
 	if (power == POWER_ON) {
 		run->outcome.device_on = current_device(run);
-		run->guest_found |= current_is_hypervisor(run);
+		note_live_plug(run);
 	}
 	if (*run->phase == PHASE_VERIFY && power == POWER_ON)
 		return report_agent(run, VCS_FENCE_FAILED, "reported success, but is still on:",
@@ -325,12 +347,7 @@ static bool step_done(struct fence_run *run, const struct agent_result *agent)
 	case PHASE_METADATA:
 		return metadata_done(run, agent);
 	case PHASE_OFF:
-		run->outcome.maybe_off |= result != VCS_FENCE_FAILED;
-		if (result == VCS_FENCE_SUCCESS &&
-		    (slot->device.uses_keys ||
-		     (slot->device.has_status && strstr(agent->summary, "Already OFF"))))
-			*power = POWER_OFF;
-		return report_agent(run, result, "off", agent);
+		return off_done(run, agent);
 	case PHASE_ON:
 		/* Only one hypervisor may start the node, and the others need not know it. */
 		if (result != VCS_FENCE_SUCCESS && other_hypervisor_follows(run))
@@ -390,8 +407,7 @@ static bool step_needs_agent(struct fence_run *run)
 		       !guest_elsewhere;
 	case PHASE_LIST:
 		return metadata->has_list && power == POWER_OFF && device->plugs[run->plug] &&
-		       !device->uses_keys && !guest_elsewhere &&
-		       (run->order.verb == FENCE_PROBE || !current_is_hypervisor(run));
+		       !device->uses_keys && !guest_elsewhere;
 	default:
 		return false;
 	}

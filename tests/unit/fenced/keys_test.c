@@ -3,9 +3,10 @@
 #define scsi_pr_in	disk_pr_in
 #define scsi_pr_out	disk_pr_out
 #include "lib/fence_keys.c"
+#include "lib/fence_device.h"
 #include "test.h"
 
-enum { OWN = 0xa1, OTHER, VICTIM, WRITE_EXCLUSIVE = 1 };
+enum { OWN = 0xa1, OTHER, VICTIM, UNKNOWN, WRITE_EXCLUSIVE = 1 };
 
 static struct disk {
 	uint8_t type;
@@ -44,8 +45,24 @@ int disk_pr_out(int, const struct scsi_pr_out *command)
 
 static bool fences(struct disk state)
 {
+	static char text[] =
+		"[default]\nagent=/sbin/fence_mpath\ntype=storage\n[node 1]\noption.key=a1\n"
+		"[node 2]\nplug=0xA2\n[node 3]\noption.key=a4\n[node alpha/3]\noption.key=a3\n";
+	FILE *file = fmemopen(text, strlen(text), "r");
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_parse(file, "fence.conf", error);
+	struct target *target = config_build_target(config, "alpha", 3);
+	struct fence_device device;
+	bool had_key = false, fenced;
+
+	target_find_own_keys(target, config, "alpha", 1);
+	fence_device_init(&device, target->devices, NULL);
 	disk = state;
-	return !preempt_on_path(0, &(struct device){ .own_key = OWN, .key = VICTIM });
+	fenced = !preempt_on_path(0, &device.input, &had_key);
+	target_free(target);
+	config_free(config);
+	fclose(file);
+	return fenced;
 }
 
 static void key_is_preempted_on_every_path(void **)
@@ -73,6 +90,18 @@ static void key_that_survives_its_preemption_is_no_fence(void **)
 	assert_false(fences((struct disk){ SCSI_PR_WRITE_EXCLUSIVE_ALL, { OWN, VICTIM }, true }));
 }
 
+static void missing_key_is_no_fence_next_to_an_unknown_key(void **)
+{
+	assert_false(fences((struct disk){ SCSI_PR_WRITE_EXCLUSIVE_ALL, { OWN, UNKNOWN }, false }));
+}
+
+static void leftover_key_does_not_prevent_a_preemption(void **)
+{
+	assert_true(fences((struct disk){
+		SCSI_PR_WRITE_EXCLUSIVE_ALL, { OWN, UNKNOWN, VICTIM }, false,
+	}));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -80,6 +109,8 @@ int main(void)
 		cmocka_unit_test(fenced_node_cannot_fence),
 		cmocka_unit_test(missing_key_is_no_fence_without_a_reservation_for_registrants),
 		cmocka_unit_test(key_that_survives_its_preemption_is_no_fence),
+		cmocka_unit_test(missing_key_is_no_fence_next_to_an_unknown_key),
+		cmocka_unit_test(leftover_key_does_not_prevent_a_preemption),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

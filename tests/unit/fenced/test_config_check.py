@@ -95,6 +95,22 @@ def test_overlapping_lists_of_plugs_are_reported(shell, configure):
     assert shell(CHECK, status=1).count('has the same fence device') == 2
 
 
+@pytest.mark.parametrize('first, second, same', [
+    ('plug=7\noption.delay=5', 'plug=07', True),
+    ('plug=7\noption.ip=pdu', 'plug=1:7', True),
+    ('option.ip=bmc\noption.cipher=3', 'option.ipaddr=BMC', True),
+    ('option.key=a1', 'option.key=0xA1', True),
+    ('plug=2', 'option.delay=5', True),
+    ('option.delay=5', 'option.delay=5', False),
+    ('plug=7\noption.rack=1', 'plug=7\noption.rack=2', False),
+    ('option.ipport=623', 'option.ipport=624', False),
+])
+def test_only_the_address_tells_two_machines_apart(shell, configure, first, second, same):
+    configure('exit 0', '[default]\nagent={agent}\noption.ip=pdu\n'
+                        f'[node 1]\n{first}\n[node 2]\n{second}\n')
+    assert shell(CHECK, status=int(same)).count('has the same fence device') == 2 * same
+
+
 @pytest.mark.parametrize('head, line, message', [
     ('[node 1]\n', 'option.x{n}=1\n', 'more than 64 options'),
     ('[node 1]\n', 'd{n}.option.x=1\n', 'more than 64 devices'),

@@ -18,7 +18,8 @@ slow = pytest.mark.slow
 # The binary fence_kdump of Debian 13 does not run on Debian 12, so that of this machine is used.
 PACKAGES = {'bookworm': ['fence-agents'], 'trixie': [
     f'fence-agents-{name}' for name in
-    'common apc-snmp azure-arm heuristics-ping ipmilan mpath redfish scsi virsh'.split()]}
+    ('common apc-snmp azure-arm crosslink drac5 heuristics-ping ipmilan lpar mpath openstack '
+     'redfish scsi virsh').split()]}
 SECRET = 'Tr0ub4dor'
 PDU = '[default]\nagent = /usr/sbin/fence_apc_snmp\noption.ip = 192.0.2.201\nretries = 0\n'
 BMC = ('[default]\nagent = /usr/sbin/fence_ipmilan\nretries = 0\noption.username = fence\n'
@@ -38,10 +39,14 @@ fi
 case " $guests " in *" $2 "*) ;; *) echo "error: failed to get domain '$2'"; exit 1 ;; esac
 cd $MOCK_STATE
 case $1 in
-domstate) [ -e off/$2 ] && echo shut off || echo running ;;
+domstate) [ -e off/$2 ] && echo shut off || cat guest-state ;;
 destroy) : >off/$2; echo "$2 off" >>switched ;;
 start) rm off/$2; echo "$2 on" >>switched ;;
 esac
+''', 'lssyscfg': '''#!/bin/sh
+echo "name=node3,state=$(cat $MOCK_STATE/guest-state),"
+''', 'chsysstate': '''#!/bin/sh
+echo Not Activated >$MOCK_STATE/guest-state
 ''', 'ping': '#!/bin/sh\necho 10 transmitted, 10 received\n'}
 
 
@@ -54,6 +59,7 @@ class Devices:
             path.unlink(missing_ok=True)
         for name in 'switched', 'syslog':
             (self.state / name).write_text('')
+        self.write('guest-state', 'running\n')
 
     def write(self, name, text, mode=0o600):
         (self.state / name).write_text(text)
@@ -68,8 +74,8 @@ class Devices:
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             timeout=300, check=False)
 
-    def query(self, conf, status):
-        result = self._run(support.BUILD / 'tools/vcs-fenced', '-t', '-c',
+    def query(self, conf, status, mode='-t'):
+        result = self._run(support.BUILD / 'tools/vcs-fenced', mode, '-c',
                            self.write('fence.conf', conf))
         assert result.returncode == status, result.stdout
         return result.stdout
@@ -129,6 +135,99 @@ def test_outlet_that_does_not_exist_is_no_fence(devices):
     assert 'has no plug "17"' in devices.fence(conf, 'none')
     devices.write('off/192.0.2.201:7', '')
     devices.fence(PDU + '[node 3]\nplug = 7\n', 'power')
+
+
+@slow
+def test_outlet_of_a_chain_is_looked_up(devices):
+    assert 'has no plug "1:17"' in devices.fence(PDU + '[node 3]\nplug = 1:17\n', 'none')
+    devices.write('off/192.0.2.201:7', '')
+    devices.fence(PDU + '[node 3]\nplug = 1:7\n', 'power')
+
+
+def pdu_without_list(devices, reply):
+    agent = devices.write('no-list', '#!/bin/sh\nPATH=/usr/sbin:/usr/bin\n'
+                          f'case $(head -1 /proc/self/fd/0) in {reply} ;; esac\n'
+                          'exec fence_apc_snmp\n', 0o700)
+    return PDU.replace('/usr/sbin/fence_apc_snmp', str(agent))
+
+
+@slow
+@pytest.mark.parametrize('status', [1, 0])
+def test_without_a_list_only_an_outlet_that_was_on_counts(devices, status):
+    conf = pdu_without_list(devices, f'*=list) exit {status}')
+    devices.fence(conf + '[node 3]\nplug = 17\n', 'none')
+    devices.fence(conf + '[node 3]\nplug = 7\n', 'power')
+
+
+@slow
+def test_retry_needs_no_list_for_an_outlet_that_it_has_switched_off(devices):
+    conf = pdu_without_list(
+        devices, f'*=list) exit 1 ;; *=status) mkdir {devices.state}/failed-once && exit 1')
+    assert 'Already OFF' in devices.fence(
+        conf + '[node 3]\nplug = 7\nretries = 1\nretry_delay = 0\n', 'power')
+
+
+@slow
+def test_option_of_another_agent_is_not_inherited(devices):
+    devices.fence(BMC + '[node 3]\nagent = /usr/sbin/fence_apc_snmp\noption.ip = 192.0.2.201\n'
+                  'plug = 7\n', 'power')
+    assert devices.switched() == ['192.0.2.201:7 off']
+
+
+@slow
+@pytest.mark.parametrize('agent, shared, own, message', [
+    ('drac5', '', 'option.ip = 192.0.2.103', ''),
+    ('drac5', 'option.ip = 192.0.2.103', '', 'one host for all nodes'),
+    ('openstack', '', 'option.uuid = 3', ''),
+    ('openstack', '', '', 'needs a plug'),
+    ('openstack', 'option.uuid = 1', 'plug = 3', 'ignores the plug'),
+    ('ipmilan', 'option.ip = 192.0.2.101', 'option.login_timeout = 10', 'one host for all nodes'),
+    ('crosslink', '', 'plug = node3\noption.crosscableip = 192.0.2.77', 'does not answer a ping'),
+])
+def test_device_needs_to_identify_and_stop_its_node(devices, agent, shared, own, message):
+    conf = f'[default]\nagent = /usr/sbin/fence_{agent}\n{shared}\n[node 3]\n{own}\n'
+    assert message in devices.query(conf, int(bool(message)), '--validate')
+
+
+@pytest.fixture
+def virsh(devices):
+    return ('[default]\nagent = /usr/sbin/fence_virsh\nretries = 0\noption.ip = 192.0.2.200\n'
+            f'option.username = root\noption.identity_file = {devices.write("id", "")}\n')
+
+
+@slow
+@pytest.mark.parametrize('state', ['pmsuspended', 'in shutdown', 'laufend'])
+def test_guest_in_any_state_but_shut_off_is_destroyed(devices, virsh, state):
+    devices.write('guest-state', state + '\n')
+    devices.fence(virsh + '[node 3]\nplug = vm-node3\n', 'power')
+    assert devices.switched() == ['vm-node3 off']
+
+
+@slow
+def test_refusal_by_sudo_is_no_fence(devices, virsh):
+    conf = virsh + 'option.use_sudo = 1\noption.sudo_path = {}\n[node 3]\nplug = vm-node3\n'
+    sudo = devices.write('sudo', '#!/bin/sh\necho not in the sudoers file; exit 1\n', 0o700)
+    devices.query(conf.format(sudo), 1)
+    devices.fence(conf.format(sudo), 'none')
+    devices.fence(conf.format('/usr/bin/env'), 'power')
+
+
+@slow
+def test_guest_that_no_hypervisor_knows_is_not_fenced(devices, virsh):
+    conf = virsh + 'option.missing_as_off = 1\n[node 3]\nplug = '
+    assert 'has no plug' in devices.fence(conf + 'vm-typo\n', 'none')
+    devices.write('off/vm-node3', '')
+    devices.fence(conf + 'vm-node3\n', 'power')
+
+
+@slow
+@pytest.mark.parametrize('state, result, message', [
+    ('Migrating - Running', 'none', 'switched nothing'), ('Running', 'power', 'Powered OFF')])
+def test_partition_counts_only_if_the_agent_has_stopped_it(devices, virsh, state, result, message):
+    devices.write('guest-state', state + '\n')
+    assert message in devices.fence(
+        virsh.replace('fence_virsh', 'fence_lpar') + 'option.managed = frame\n'
+        'option.command_prompt = EXPECT]#\n[node 3]\nplug = node3\n', result)
 
 
 def test_plug_is_not_guessed(devices):
