@@ -120,8 +120,7 @@ def run_fence_tests(lab, cluster, filesystem):
         node.host.allow('reservation conflict|critical nexus error|I/O error')
         node.host.start(configuration.SSHD)
     filesystem.unmount(2)
-    # The fence agent reports success even for a key that no node has registered.
-    expect_failure('FAILED: node ?3 can still write to 1 of 1 disks', key='a9')
+    expect_failure('may be using 0xa[23], which is not in fence.conf', key='a9')
     lab.hosts[3].run(f'! grep {gfs2.MOUNT_POINT} /proc/mounts')
     expect_failure('FAILED: node ?2 lost write access', key='a2')
     assert 'cannot write to all disks' in cluster[1].vcsctl('fence test lab 2 --yes')[1]
