@@ -91,7 +91,8 @@ def test_userspace_has_no_clang_warnings(tree=TOP):
     assert_no_findings(run_checkers(tree, *(
         ['clang', '-std=gnu11', '-O1', '-Wall', '-Wextra', '-fsyntax-only', name,
          *special.get(name, [f'-I{os.path.dirname(name)}/..', *default])]
-        for name in tracked_files(tree, '*.c')
+        # The programs in tests/stored are compiled against earlier releases.
+        for name in tracked_files(tree, '*.c', ':!tests/stored')
         if is_userspace(tree, name) or name.startswith('cman_plugin/proto/'))))
 
 

@@ -11,10 +11,10 @@
 
 static struct device device = {
 	.nr_options = 4, .options = {
-		{ (char *)"username", (char *)"admin", false },
-		{ (char *)"password", (char *)SECRET, true },
-		{ (char *)"pin", (char *)"b", true },
-		{ (char *)"token", (char *)"hunter22", true },
+		{ .name = (char *)"username", .value = (char *)"admin" },
+		{ .name = (char *)"password", .value = (char *)SECRET, .secret = true },
+		{ .name = (char *)"pin", .value = (char *)"b", .secret = true },
+		{ .name = (char *)"token", .value = (char *)"hunter22", .secret = true },
 	},
 };
 
