@@ -183,7 +183,7 @@ static void sm_install_view(struct cman_sm *sm)
 }
 
 /* True if the view in sm->next has another joint nodelist of the version that this node adopted. */
-static bool next_view_has_rival_nodelist(const struct cman_sm *sm)
+static bool next_view_has_other_joint(const struct cman_sm *sm)
 {
 	return cman_is_joint_config(&sm->config.nodes) &&
 	       sm->next.nodes.version == sm->config.nodes.version &&
@@ -199,7 +199,7 @@ static void sm_apply_decision(struct cman_sm *sm, const struct cman_decision *de
 	if (decided->value[0] == CMAN_VALUE_BATCH)
 		cman_agreed_deliver_batch(sm, decided->value, decided->len);
 	else if (!cman_value_decode_and_validate(sm, decided->generation, decided->value,
-						 decided->len) && !next_view_has_rival_nodelist(sm))
+						 decided->len) && !next_view_has_other_joint(sm))
 		sm_install_view(sm);
 	else
 		cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);

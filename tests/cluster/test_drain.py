@@ -45,7 +45,7 @@ def assert_drain_completes(lab, node):
 
 @pytest.mark.parametrize('guestd', [False, pytest.param(True, marks=pytest.mark.slow)],
                          ids=['plain', 'guestd'])
-def test_drain_names_the_users_that_it_cannot_stop(lab, guestd):
+def test_drain_names_the_users_that_remain(lab, guestd):
     node = gfs2.Gfs2(Cluster(lab)).start().cluster[3]
     if guestd:
         node.host.spawn('exec vcs-guestd -f lab', 'guestd')

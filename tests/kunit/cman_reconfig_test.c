@@ -177,7 +177,7 @@ static void member_adopts_only_the_end_of_its_own_change_test(struct kunit *test
 }
 
 /* The missing members may have decided another joint nodelist of the same version. */
-static void adopted_nodelist_is_not_mistaken_for_its_rival_test(struct kunit *test)
+static void adopted_nodelist_is_not_mistaken_for_another_test(struct kunit *test)
 {
 	struct sm_world *w = create_world_with_interrupted_change(test);
 	struct cman_state *view = test_alloc(test, sizeof(*view));
@@ -531,7 +531,7 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(member_leaves_only_if_another_member_has_newer_nodelist_test),
 	KUNIT_CASE(member_adopts_only_the_next_step_test),
 	KUNIT_CASE(member_adopts_only_the_end_of_its_own_change_test),
-	KUNIT_CASE(adopted_nodelist_is_not_mistaken_for_its_rival_test),
+	KUNIT_CASE(adopted_nodelist_is_not_mistaken_for_another_test),
 	KUNIT_CASE(change_does_not_start_just_after_a_failure_test),
 	KUNIT_CASE(deleted_node_gets_removal_notice_test),
 	KUNIT_CASE(replies_to_deleted_node_are_rate_limited_test),

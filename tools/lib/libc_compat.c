@@ -31,6 +31,16 @@ int fsmount(int fd, unsigned int flags, unsigned int attributes)
 	return syscall(SYS_fsmount, fd, flags, attributes);
 }
 
+int open_tree(int dirfd, const char *path, unsigned int flags)
+{
+	return syscall(SYS_open_tree, dirfd, path, flags);
+}
+
+int move_mount(int from_fd, const char *from, int to_fd, const char *to, unsigned int flags)
+{
+	return syscall(SYS_move_mount, from_fd, from, to_fd, to, flags);
+}
+
 uint32_t arc4random(void)
 {
 	uint32_t value;

@@ -20,6 +20,8 @@ int pidfd_send_signal(int pidfd, int signal, siginfo_t *info, unsigned int flags
 int fsopen(const char *type, unsigned int flags);
 int fsconfig(int fd, unsigned int cmd, const char *key, const void *value, int aux);
 int fsmount(int fd, unsigned int flags, unsigned int attributes);
+int open_tree(int dirfd, const char *path, unsigned int flags);
+int move_mount(int from_fd, const char *from, int to_fd, const char *to, unsigned int flags);
 uint32_t arc4random(void);
 #endif
 
