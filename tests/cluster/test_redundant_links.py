@@ -316,7 +316,7 @@ def test_links_are_reported_added_and_removed_online(lab):
     nft.add_firewall(lab.hosts[2], 'input', 'iifname eth1 ip protocol icmp drop')
     assert 'link 1 (10.88.0.2) delivers heartbeats but no ping' in cluster[1].vcsctl('check')[1]
     nft.remove_firewall(lab.hosts[2])
-    cluster[1].vcsctl_must_fail('link add node1=10.89.0.1/24', 'expected NODE=ADDRESS')
+    cluster[1].vcsctl_must_fail('link add node1=10.89.0.1/24', 'has the address 10.89.0.1;')
 
     start_time = lab.now()
     cluster[1].vcsctl_must_fail('link add node1=10.88.0.2', 'already used by node2')

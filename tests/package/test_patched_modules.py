@@ -132,7 +132,11 @@ def symbol_versions(kernel, option, module):
 
 def check_gfs2_links_to_dlm(kernel):
     """Verify that the installed DLM exports the symbol versions that the installed gfs2.ko needs."""
-    needed = symbol_versions(kernel, '--show-modversions', 'gfs2')
+    if 'modversions' in kernel.modinfo('vermagic', 'gfs2'):
+        needed = symbol_versions(kernel, '--show-modversions', 'gfs2')
+    else:
+        undefined = kernel.machine.run(f'nm -u {kernel.modinfo("filename", "gfs2")}')
+        needed = dict.fromkeys(re.findall(r'\bdlm_\w+', undefined), 0)
     assert 'dlm_lock' in needed
     assert needed.items() <= symbol_versions(kernel, '--show-exports', 'dlm').items()
     assert kernel.modinfo('filename', 'dlm') in kernel.machine.run(
