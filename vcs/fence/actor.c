@@ -210,10 +210,13 @@ static void fence_op_extend_timeout_locked(struct vcs_fencing *fencing,
  * Yield only to a member that has not tried yet. In later rounds the fence is unclaimed during each
  * backoff, and the other members would then admit the target while this node's job is running.
  */
-static bool fence_op_must_yield(const struct vcs_fence_list *list,
+static bool fence_op_must_yield(const struct vcs_fencing *fencing,
 				const struct vcs_fence_entry *entry)
 {
-	return vcs_fence_now_ms() - entry->local.since_ms >= TURN_MS &&
+	const struct vcs_fence_list *list = &fencing->list;
+	u64 since_ms = max(entry->local.since_ms, fencing->may_act_since_ms);
+
+	return vcs_fence_now_ms() - since_ms >= TURN_MS &&
 	       entry->failures + 1 < bitmap_weight(list->capable, VCS_MEMBERS_MAX) &&
 	       vcs_fence_list_next_actor(list, entry);
 }
@@ -233,7 +236,7 @@ static void fence_op_advance_running_locked(struct vcs_fencing *fencing, struct 
 	}
 	if (op->attempt != entry->attempt)
 		return;
-	if (!op->yielded && fence_op_must_yield(&fencing->list, entry)) {
+	if (!op->yielded && fence_op_must_yield(fencing, entry)) {
 		op->yielded = true;
 		op->sent_generation = 0;
 		strscpy(op->method, op->job.method_name, sizeof(op->method));
