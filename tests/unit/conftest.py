@@ -2,6 +2,7 @@
 """Fixtures for the tests that run the tools without a kernel module."""
 
 import os
+import shutil
 import subprocess
 
 import pytest
@@ -14,6 +15,34 @@ def tools():
     """Build the programs, and return the directory that contains them."""
     support.make('tools')
     return support.BUILD / 'tools'
+
+
+@pytest.fixture(scope='session')
+def enter_loopback():
+    """Return the prefix that runs a command in a network namespace that has only loopback."""
+    is_root = os.geteuid() == 0
+    with subprocess.Popen(
+            ['unshare', '--net', *([] if is_root else ['--map-current-user', '--keep-caps']),
+             'sh', '-c', 'PATH=$PATH:/usr/sbin; ip link set lo up && echo ready && exec cat'],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as holder:
+        assert holder.stdout.readline() == 'ready\n', 'cannot create a network namespace'
+        yield [shutil.which('nsenter'), f'--target={holder.pid}', '--net',
+               *([] if is_root else ['--user', '--preserve-credentials'])]
+
+
+@pytest.fixture(autouse=True)
+def only_loopback(enter_loopback, monkeypatch):
+    """Keep every program that a test starts away from the network of this machine.
+
+    pytest itself stays outside, because an ordinary user could not bring it back for the other
+    suites. Fixtures with a wider scope are set up earlier, so they can download packages.
+    """
+    class Popen(subprocess.Popen):
+        def __init__(self, args, **options):
+            assert isinstance(args, list | tuple) and not options.get('shell')
+            super().__init__([*enter_loopback, *args], **options)
+
+    monkeypatch.setattr(subprocess, 'Popen', Popen)
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@ import pathlib
 import signal
 import socket
 import subprocess
+import sys
 
 import pytest
 
@@ -30,7 +31,14 @@ def run_daemon(*command, stderr=subprocess.PIPE, **env):
 
 
 def bind_datagram_socket(address):
-    receiver = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+    """An abstract address belongs to a network namespace, so a child creates the socket."""
+    ours, theirs = socket.socketpair()
+    with ours, theirs:
+        subprocess.run([sys.executable, '-c', 'from socket import *; '
+                        's = socket(AF_UNIX, SOCK_DGRAM); '
+                        'send_fds(socket(fileno=0), [b"."], [s.fileno()])'],
+                       stdin=theirs, check=True)
+        receiver = socket.socket(fileno=socket.recv_fds(ours, 1, 1)[1][0])
     receiver.bind(address.replace('@', '\0', 1))
     receiver.settimeout(30)
     return receiver
