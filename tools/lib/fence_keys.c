@@ -7,6 +7,7 @@
  * unfences itself, and since version 4.13 a healthy one has no key for a moment.
  */
 #include <endian.h>
+#include <errno.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -21,15 +22,23 @@
 #include "scsi_pr.h"
 
 #define PATHS_MAX	256
-#define KEYS_MAX	2047
+/* The reply then has 8 KiB: the most that the agents read, and that qemu-pr-helper passes on. */
+#define KEYS_MAX	1023
 
 #define ERROR_NO_OWN_KEY \
 	"this node's own key is not registered: the node has been fenced, or the array has lost its keys"
 #define ERROR_NO_RESERVATION \
 	"no reservation keeps a host without a key from writing: run the agent with -o on here"
+#define ERROR_CONFLICT \
+	"the array refused to preempt the key: if this persists, this node's key is registered for another path or session"
 
 struct disks {
 	struct path paths[PATHS_MAX];
+	/*
+	 * The multipath device of each path, or else the path itself. A WWID does not identify a
+	 * disk: two software targets with default settings give their disks the same ones.
+	 */
+	char names[PATHS_MAX][PATH_NAME_SIZE];
 	size_t nr;
 };
 
@@ -45,9 +54,12 @@ static bool add_paths(struct disks *disks, const char *link)
 	if (file_read_line(number, sizeof(number), "%s/partition", dir))
 		*strrchr(dir, '/') = '\0';
 	snprintf(pattern, sizeof(pattern), "%s/slaves/*", dir);
-	if (glob(pattern, 0, NULL, &slaves))
-		return disks->nr < PATHS_MAX &&
-		       path_init_from_sysfs(&disks->paths[disks->nr++], basename(dir));
+	if (glob(pattern, 0, NULL, &slaves)) {
+		if (disks->nr == PATHS_MAX)
+			return false;
+		snprintf(disks->names[disks->nr], PATH_NAME_SIZE, "%s", basename(dir));
+		return path_init_from_sysfs(&disks->paths[disks->nr++], basename(dir));
+	}
 	/* A failed path may have no WWID any more, and one path of a multipath device is enough. */
 	if (file_read_line(number, sizeof(number), "%s/dm/uuid", dir) &&
 	    !strncmp(number, MAP_UUID_PREFIX, strlen(MAP_UUID_PREFIX))) {
@@ -59,6 +71,8 @@ static bool add_paths(struct disks *disks, const char *link)
 			if (!add_paths(disks, slaves.gl_pathv[i]))
 				disks->nr = nr;
 		}
+		for (size_t i = before; i < disks->nr; i++)
+			snprintf(disks->names[i], PATH_NAME_SIZE, "%s", basename(dir));
 		ok = disks->nr > before;
 	} else {
 		for (size_t i = 0; ok && i < slaves.gl_pathc; i++)
@@ -155,6 +169,7 @@ static const char *preempt_on_path(int fd, const struct device *device, bool *ha
 		.action_key = device->key,
 	};
 	struct registrations found;
+	int err;
 
 	for (bool preempted = false;; preempted = true) {
 		if (fd < 0 || !read_registrations(fd, device, &found))
@@ -172,15 +187,16 @@ static const char *preempt_on_path(int fd, const struct device *device, bool *ha
 		if (preempted)
 			return "the key is still registered after it was preempted";
 		preempt.type = found.type;
-		if (scsi_pr_out(fd, &preempt))
-			return "the array refused to preempt the key";
+		err = scsi_pr_out(fd, &preempt);
+		if (err)
+			return err == -EBADE ? ERROR_CONFLICT : "cannot preempt the key";
 	}
 }
 
-static bool has_disk(const struct disks *disks, const char *wwid)
+static bool has_disk(const struct disks *disks, const char *name)
 {
 	for (size_t i = 0; i < disks->nr; i++)
-		if (!strcmp(disks->paths[i].wwid, wwid))
+		if (!strcmp(disks->names[i], name))
 			return true;
 	return false;
 }
@@ -189,18 +205,16 @@ static bool has_disk(const struct disks *disks, const char *wwid)
 static bool preempt_on_disks(const struct disks *disks, struct disks *done, const char *name,
 			     const struct device *device)
 {
-	const struct path *end = disks->paths + disks->nr;
-
-	for (const struct path *disk = disks->paths; disk < end; disk++) {
-		const char *error = "";
+	for (size_t i = 0; i < disks->nr; i++) {
+		const char *disk = disks->names[i], *error = "";
 		bool had_key = false;
 
-		if (has_disk(done, disk->wwid))
+		if (has_disk(done, disk))
 			continue;
-		for (const struct path *path = disk; error && path < end; path++) {
-			if (strcmp(path->wwid, disk->wwid))
+		for (size_t j = i; error && j < disks->nr; j++) {
+			if (strcmp(disks->names[j], disk))
 				continue;
-			int fd = scsi_pr_open(path->name);
+			int fd = scsi_pr_open(disks->paths[j].name);
 
 			error = preempt_on_path(fd, device, &had_key);
 			close(fd);
@@ -210,7 +224,7 @@ static bool preempt_on_disks(const struct disks *disks, struct disks *done, cons
 			return false;
 		}
 		if (done->nr < PATHS_MAX)
-			done->paths[done->nr++] = *disk;
+			strcpy(done->names[done->nr++], disk);
 	}
 	return true;
 }

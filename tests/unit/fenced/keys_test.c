@@ -2,7 +2,11 @@
 /* When a missing reservation key proves a fence (safety.rst, S3), against a simulated disk. */
 #define scsi_pr_in	disk_pr_in
 #define scsi_pr_out	disk_pr_out
+#define scsi_pr_open	disk_open
+#define path_init_from_sysfs	disk_init_path
 #include "lib/fence_keys.c"
+#include <errno.h>
+#include <fcntl.h>
 #include "lib/fence_device.h"
 #include "test.h"
 
@@ -13,11 +17,32 @@ static struct disk {
 	uint8_t keys[5];	/* ends with 0 */
 	bool ignores_preempt;
 } disk;
+/* This node's key is registered, but for an earlier iSCSI session. */
+static bool session_is_new;
+static char opened[64];
+static const char *reason;
+
+/* All disks have the same WWID, and sdx is offline. */
+bool disk_init_path(struct path *path, const char *name)
+{
+	*path = (struct path){ .wwid = "naa.1" };
+	strcpy(path->name, name);
+	return true;
+}
+
+int disk_open(const char *name)
+{
+	strcat(opened, name);
+	return strcmp(name, "sdx") ? open("/dev/null", O_RDONLY) : -1;
+}
 
 int disk_pr_in(int, uint8_t action, void *reply, uint16_t len)
 {
 	uint8_t *bytes = memset(reply, 0, len);
 
+	/* The limit of qemu-pr-helper, which passes on the commands of a virtual machine. */
+	if (len > 8192)
+		return -EIO;
 	if (action == SCSI_PR_READ_RESERVATION) {
 		bytes[7] = disk.type ? 16 : 0;
 		bytes[21] = disk.type;
@@ -36,6 +61,8 @@ int disk_pr_out(int, const struct scsi_pr_out *command)
 
 	assert_int_equal(command->action, SCSI_PR_PREEMPT_AND_ABORT);
 	assert_int_equal(command->key, OWN);
+	if (session_is_new)
+		return -EBADE;
 	for (const uint8_t *key = disk.keys; *key; key++)
 		if (*key != command->action_key || disk.ignores_preempt)
 			*to++ = *key;
@@ -53,16 +80,16 @@ static bool fences(struct disk state)
 	struct config *config = config_parse(file, "fence.conf", error);
 	struct target *target = config_build_target(config, "alpha", 3);
 	struct fence_device device;
-	bool had_key = false, fenced;
+	bool had_key = false;
 
 	target_find_own_keys(target, config, "alpha", 1);
 	fence_device_init(&device, target->devices, NULL);
 	disk = state;
-	fenced = !preempt_on_path(0, &device.input, &had_key);
+	reason = preempt_on_path(0, &device.input, &had_key);
 	target_free(target);
 	config_free(config);
 	fclose(file);
-	return fenced;
+	return !reason;
 }
 
 static void key_is_preempted_on_every_path(void **)
@@ -102,6 +129,54 @@ static void leftover_key_does_not_prevent_a_preemption(void **)
 	}));
 }
 
+/* fence-agents, report 517 */
+static void key_of_an_earlier_session_cannot_preempt(void **)
+{
+	bool fenced;
+
+	session_is_new = true;
+	fenced = fences((struct disk){ SCSI_PR_WRITE_EXCLUSIVE_ALL, { OWN, VICTIM }, false });
+	session_is_new = false;
+	assert_false(fenced);
+	assert_non_null(strstr(reason, "registered for another path"));
+}
+
+/* Fences a volume that consists of the directories @slaves, as sysfs would show them. */
+static bool fences_volume(const char *slaves)
+{
+	static struct disks disks, done;
+	static uint64_t keys[] = { OWN, VICTIM, 0 };
+	struct device device = { .own_key = OWN, .key = VICTIM, .known_keys = keys };
+	char dir[] = "/tmp/keys_test.XXXXXX", command[256];
+
+	assert_non_null(mkdtemp(dir));
+	snprintf(command, sizeof(command),
+		 "cd %s && mkdir -p slaves && cd slaves && mkdir -p %s && %s", dir, slaves,
+		 "for map in dm-?; do mkdir $map/dm; echo mpath-1 >$map/dm/uuid; done");
+	assert_int_equal(system(command), 0);
+	disks.nr = 0;
+	done.nr = 0;
+	*opened = '\0';
+	assert_true(add_paths(&disks, dir));
+	snprintf(command, sizeof(command), "rm -r %s", dir);
+	assert_int_equal(system(command), 0);
+	disk = (struct disk){ SCSI_PR_WRITE_EXCLUSIVE_ALL, { OWN, VICTIM }, false };
+	return preempt_on_disks(&disks, &done, "volume", &device);
+}
+
+static void disks_with_the_same_wwid_are_each_preempted(void **)
+{
+	assert_true(fences_volume("dm-1/slaves/sda dm-2/slaves/sdb sdc"));
+	assert_string_equal(opened, "sdasdbsdc");
+	assert_false(fences_volume("dm-1/slaves/sda sdx"));
+}
+
+static void multipath_device_needs_one_working_path(void **)
+{
+	assert_true(fences_volume("dm-1/slaves/sdx dm-1/slaves/sdy dm-1/slaves/sdz"));
+	assert_string_equal(opened, "sdxsdy");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -111,6 +186,9 @@ int main(void)
 		cmocka_unit_test(key_that_survives_its_preemption_is_no_fence),
 		cmocka_unit_test(missing_key_is_no_fence_next_to_an_unknown_key),
 		cmocka_unit_test(leftover_key_does_not_prevent_a_preemption),
+		cmocka_unit_test(key_of_an_earlier_session_cannot_preempt),
+		cmocka_unit_test(disks_with_the_same_wwid_are_each_preempted),
+		cmocka_unit_test(multipath_device_needs_one_working_path),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
