@@ -20,6 +20,8 @@
 
 #define ARRAY_END(array)	((array) + sizeof(array) / sizeof(*(array)))
 #define FENCES_NOTHING		"does not stop a node: use a power or storage agent"
+#define GUEST_NAME_CHARACTERS \
+	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+:@"
 /* The time that an agent gets to start and to log in, on top of its own limits. */
 #define STARTUP_S		20
 
@@ -287,6 +289,21 @@ static void filter_virsh_replies(struct fence_device *device)
 	set_option(device, "sudo_path", device->virsh_prefix);
 }
 
+/*
+ * The agent does not quote the name of a guest, and takes the shell's syntax error for "off". virsh
+ * takes a number for an ID, which belongs to another guest after a restart of the hypervisor.
+ */
+static void check_guest_names(struct fence_device *device)
+{
+	for (size_t i = 0; i < device->nr_plugs && device->plugs[i]; i++) {
+		const char *name = device->plugs[i];
+
+		if (name[strspn(name, GUEST_NAME_CHARACTERS)] || !name[strspn(name, "+0123456789")])
+			refuse(device, "would misread the plug \"%.80s\": use the guest's UUID",
+			       name);
+	}
+}
+
 /* Returns the node's reservation key, or 0. fence_mpath also accepts it as the plug. */
 static uint64_t parse_key(const struct device *conf, bool plug_is_key)
 {
@@ -355,8 +372,10 @@ void fence_device_init(struct fence_device *device, const struct device *conf,
 		check_keys(device, conf, exception);
 	else
 		choose_plugs(device, conf, exception);
-	if (exception->runs_virsh)
+	if (exception->runs_virsh) {
+		check_guest_names(device);
 		filter_virsh_replies(device);
+	}
 }
 
 enum fence_kind device_kind(const struct device *conf)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""mock_devices.py DIRECTORY ROOT...: fence devices in a network namespace of their own.
+"""mock_devices.py DIRECTORY LAYER...: fence devices in a network namespace of their own.
 
-Overlays /usr with that of each ROOT, replaces /dev, and serves these addresses on the loopback
+Overlays /usr with each LAYER, replaces /dev, and serves these addresses on the loopback
 interface, which is the only one:
 
     192.0.2.101 to 103    BMCs, with IPMI and Redfish; user "fence", password "secret"
@@ -180,8 +180,7 @@ def main():
             if not name.startswith(('sit', 'tunl', 'ip', 'gre', 'erspan'))] == ['lo']
     assert os.getpid() == 1, 'the simulators must end with this process'
     os.chdir(STATE)
-    subprocess.run(['sh', '-c', SETUP, 'sh', ':'.join(f'{root}/usr' for root in sys.argv[2:])],
-                   check=True)
+    subprocess.run(['sh', '-c', SETUP, 'sh', ':'.join(sys.argv[2:])], check=True)
     (STATE / 'ipmi.emu').write_text(IPMI_COMMANDS)
     (STATE / 'chassis').write_text(CHASSIS.format(state=STATE))
     (STATE / 'chassis').chmod(0o700)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The fence agents of Debian 12 and 13, against the devices of mock_devices.py."""
+"""The fence agents of Debian 12 and 13, against mock_devices.py and a real hypervisor."""
 
+import contextlib
 import os
 import pathlib
 import re
@@ -14,6 +15,7 @@ import support
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason='the mocks need namespaces')
 slow = pytest.mark.slow
+HERE = pathlib.Path(__file__).parent
 
 # The binary fence_kdump of Debian 13 does not run on Debian 12, so that of this machine is used.
 PACKAGES = {'bookworm': ['fence-agents'], 'trixie': [
@@ -26,23 +28,11 @@ BMC = ('[default]\nagent = /usr/sbin/fence_ipmilan\nretries = 0\noption.username
        'option.password = secret\noption.lanplus = 1\noption.power_wait = 0\n')
 SCSI = '[default]\nagent = /usr/sbin/fence_scsi\noption.devices = /dev/null\n'
 
-# Only 192.0.2.200 has virtual machines.
-PROGRAMS = {'ssh': '''#!/bin/sh
-case $* in *192.0.2.200*) export guests='vm-node1 vm-node2 vm-node3' ;; esac
+VIRSH = ('[default]\nagent = /usr/sbin/fence_virsh\nretries = 0\noption.ip = 192.0.2.200\n'
+         'option.username = root\noption.identity_file = /root/.ssh/fence\n')
+
+PROGRAMS = {'hmc-ssh': '''#!/bin/sh
 PS1='[EXPECT]#' TERM=dumb exec bash --noprofile --norc
-''', 'virsh': '''#!/bin/sh
-if [ $1 = list ]; then
-    echo ' Id Name State'
-    for guest in other $guests; do echo " 1 $guest running"; done
-    exit
-fi
-case " $guests " in *" $2 "*) ;; *) echo "error: failed to get domain '$2'"; exit 1 ;; esac
-cd $MOCK_STATE
-case $1 in
-domstate) [ -e off/$2 ] && echo shut off || cat guest-state ;;
-destroy) : >off/$2; echo "$2 off" >>switched ;;
-start) rm off/$2; echo "$2 on" >>switched ;;
-esac
 ''', 'lssyscfg': '''#!/bin/sh
 echo "name=node3,state=$(cat $MOCK_STATE/guest-state),"
 ''', 'chsysstate': '''#!/bin/sh
@@ -52,37 +42,43 @@ echo Not Activated >$MOCK_STATE/guest-state
 
 class Devices:
     def __init__(self, state, pid):
-        self.state, self._pid = state, pid
+        self.state, self._pid, self.env = state, pid, {}
 
     def reset(self):
         for path in *(self.state / 'off').iterdir(), self.state / 'soft-off':
             path.unlink(missing_ok=True)
         for name in 'switched', 'syslog':
             (self.state / name).write_text('')
-        self.write('guest-state', 'running\n')
+        self.write('id', '')
 
     def write(self, name, text, mode=0o600):
         (self.state / name).write_text(text)
         (self.state / name).chmod(mode)
         return self.state / name
 
-    def _run(self, *command):
-        return subprocess.run(
+    def _start(self, *command, **env):
+        return subprocess.Popen(
             ['nsenter', '-t', str(self._pid), '--net', '--mount', *command], text=True,
             env={'PATH': '/usr/sbin:/usr/bin', 'MOCK_STATE': str(self.state),
-                 'PYTHONPYCACHEPREFIX': str(self.state / 'pycache')},
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            timeout=300, check=False)
+                 'PYTHONPYCACHEPREFIX': str(self.state / 'pycache'), **self.env, **env},
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def _run(self, *command):
+        with self._start('timeout', '300', *command) as process:
+            output = process.stdout.read()
+        return subprocess.CompletedProcess(command, process.returncode, output)
+
+    def _write_conf(self, conf):
+        return self.write('fence.conf', conf.replace('/root/.ssh/fence', f'{self.state}/id'))
 
     def query(self, conf, status, mode='-t'):
-        result = self._run(support.BUILD / 'tools/vcs-fenced', mode, '-c',
-                           self.write('fence.conf', conf))
+        result = self._run(support.BUILD / 'tools/vcs-fenced', mode, '-c', self._write_conf(conf))
         assert result.returncode == status, result.stdout
         return result.stdout
 
     def fence(self, conf, result, nodeid=3):
         output = self._run(support.BUILD / 'unit/fenced/fence_node',
-                           self.write('fence.conf', conf), str(nodeid)).stdout
+                           self._write_conf(conf), str(nodeid)).stdout
         assert f'result: {result}:' in output, output
         return output
 
@@ -95,10 +91,57 @@ class Devices:
         return (self.state / 'switched').read_text().splitlines()
 
 
+class Hypervisor(Devices):
+    """See hypervisor.sh."""
+
+    def shell(self, script):
+        result = self._run('sh', '-ec', script)
+        assert not result.returncode, result.stdout
+        return result.stdout.strip()
+
+    @contextlib.contextmanager
+    def _daemon(self, command, ready):
+        with self._start('sh', '-c', f'exec {command} >>/run/log 2>&1',
+                         LIBVIRT_DRIVER_DIR='/run/no-drivers') as daemon:
+            try:
+                self.shell(f'for _ in $(seq 300); do {ready} && exit; sleep 0.1; done; '
+                           'cat /run/log; exit 1')
+                yield
+            finally:
+                daemon.kill()
+
+    @contextlib.contextmanager
+    def running(self):
+        self.shell(str(HERE / 'hypervisor.sh'))
+        define = ''.join(f'define /run/vm-node{n}.xml; ' for n in (1, 2, 3, 4))
+        with (self._daemon('/usr/sbin/sshd -D -e', '[ -e /run/sshd.pid ]'),
+              self._daemon('libvirtd', '[ -e /run/libvirt/libvirt-sock ]'),
+              self._daemon(f'virsh "{define} start vm(4); event --loop --event lifecycle"',
+                           'grep -q "vm(4). started" /run/log')):
+            yield self
+
+    def reset(self):
+        self.env = {}
+        # virsh continues after an error, and exits with the status of the last command.
+        self.shell('virsh "destroy vm-node3; start vm-node1; start vm-node2; start vm-node3"')
+        self._ids = self._read_ids()
+
+    def _read_ids(self):
+        return {name: number for number, name in
+                re.findall(r'^ (\S+) +(vm\S+)', self.shell('virsh list --all'), re.M)}
+
+    def switched(self):
+        """A guest gets a new ID whenever it starts, and has the ID "-" while it is off."""
+        return [f'{name} {state}' for name, number in self._read_ids().items()
+                if number != self._ids[name]
+                for state in (['off'] if number == '-' else ['off', 'on'])]
+
+
 @pytest.fixture(scope='module', params=['bookworm', pytest.param('trixie', marks=slow)])
-def namespace(request, tools, tmp_path_factory):
+def layers(request, tools, tmp_path_factory):
+    """Return the directories that make up /usr for the agents of one Debian release."""
     support.make('tests/unit', support.BUILD / 'unit/fenced/fence_node')
-    state, agents = tmp_path_factory.mktemp('devices'), tmp_path_factory.mktemp('agents')
+    agents = tmp_path_factory.mktemp('agents')
     for name in PACKAGES[request.param]:
         for package in support.run(support.SCRIPTS / 'suite-package', request.param, name).split():
             support.run('dpkg-deb', '-x', package, agents)
@@ -109,12 +152,41 @@ def namespace(request, tools, tmp_path_factory):
     for name, text in (PROGRAMS | {'ipmitool': ipmitool}).items():
         (agents / 'usr/bin' / name).write_text(text)
         (agents / 'usr/bin' / name).chmod(0o755)
+    return [agents / 'usr', '/usr', f'{root}/usr']
+
+
+@contextlib.contextmanager
+def start_mocks(state, layers):
     with subprocess.Popen(
             ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', sys.executable,
-             pathlib.Path(__file__).with_name('mock_devices.py'), state, agents, '', root],
+             HERE / 'mock_devices.py', state, *layers],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as mocks:
         assert mocks.stdout.readline() == 'ready\n'
-        yield Devices(state, mocks.pid)
+        yield state, mocks.pid
+
+
+@pytest.fixture(scope='module')
+def namespace(layers, tmp_path_factory):
+    with start_mocks(tmp_path_factory.mktemp('devices'), layers) as mocks:
+        yield Devices(*mocks)
+
+
+@pytest.fixture(scope='module')
+def hypervisor_namespace(layers, tmp_path_factory):
+    root = support.run(support.SCRIPTS / 'guest-root', 'hypervisor')
+    # Some packages of Debian 12 install their libraries in /lib, and layers must not overlap.
+    libs = tmp_path_factory.mktemp('libs')
+    if os.path.isdir(f'{root}/lib'):
+        support.run('cp', '-a', f'{root}/lib', libs)
+    with (start_mocks(tmp_path_factory.mktemp('host'), [*layers, f'{root}/usr', libs]) as mocks,
+          Hypervisor(*mocks).running() as host):
+        yield host
+
+
+@pytest.fixture
+def hypervisor(hypervisor_namespace):
+    hypervisor_namespace.reset()
+    return hypervisor_namespace
 
 
 @pytest.fixture
@@ -189,44 +261,108 @@ def test_device_needs_to_identify_and_stop_its_node(devices, agent, shared, own,
     assert message in devices.query(conf, int(bool(message)), '--validate')
 
 
-@pytest.fixture
-def virsh(devices):
-    return ('[default]\nagent = /usr/sbin/fence_virsh\nretries = 0\noption.ip = 192.0.2.200\n'
-            f'option.username = root\noption.identity_file = {devices.write("id", "")}\n')
+@slow
+@pytest.mark.parametrize('account, terminal', [
+    ('option.username = root', None), ('option.username = root', 'xterm'),
+    ('option.username = dash', None), ('option.username = dash', 'vt100'),
+    ('option.username = admin\noption.use_sudo = 1', None)])
+def test_guest_is_rebooted(hypervisor, account, terminal):
+    """vcs-fenced has no terminal type, whereas vcsctl passes on that of the administrator."""
+    hypervisor.env = {'TERM': terminal} if terminal else {}
+    hypervisor.fence(VIRSH + f'[node 3]\nplug = vm-node3\naction = reboot\n{account}\n', 'power')
+    assert hypervisor.switched() == ['vm-node3 off', 'vm-node3 on']
 
 
 @slow
-@pytest.mark.parametrize('state', ['pmsuspended', 'in shutdown', 'laufend'])
-def test_guest_in_any_state_but_shut_off_is_destroyed(devices, virsh, state):
-    devices.write('guest-state', state + '\n')
-    devices.fence(virsh + '[node 3]\nplug = vm-node3\n', 'power')
-    assert devices.switched() == ['vm-node3 off']
+def test_hypervisor_replies_in_german(hypervisor):
+    """Otherwise, the other tests would not show that a translation is harmless."""
+    assert 'laufend' in hypervisor.shell(
+        'ssh -o StrictHostKeyChecking=accept-new -i $MOCK_STATE/id 192.0.2.200 '
+        'virsh domstate vm-node3')
 
 
 @slow
-def test_refusal_by_sudo_is_no_fence(devices, virsh):
-    conf = virsh + 'option.use_sudo = 1\noption.sudo_path = {}\n[node 3]\nplug = vm-node3\n'
-    sudo = devices.write('sudo', '#!/bin/sh\necho not in the sudoers file; exit 1\n', 0o700)
-    devices.query(conf.format(sudo), 1)
-    devices.fence(conf.format(sudo), 'none')
-    devices.fence(conf.format('/usr/bin/env'), 'power')
+def test_guest_is_destroyed_by_uuid_after_a_login_with_a_password(hypervisor):
+    hypervisor.fence(VIRSH.replace('identity_file = /root/.ssh/fence', 'password = secret') +
+                     '[node 3]\nplug = 33333333-3333-3333-3333-333333333333\n', 'power')
+    assert hypervisor.switched() == ['vm-node3 off']
 
 
 @slow
-def test_guest_that_no_hypervisor_knows_is_not_fenced(devices, virsh):
-    conf = virsh + 'option.missing_as_off = 1\n[node 3]\nplug = '
-    assert 'has no plug' in devices.fence(conf + 'vm-typo\n', 'none')
-    devices.write('off/vm-node3', '')
-    devices.fence(conf + 'vm-node3\n', 'power')
+@pytest.mark.parametrize('command, status, message', [
+    ('suspend', 'on', 'Powered OFF'), ('destroy', 'OFF', 'Already OFF')])
+def test_paused_or_stopped_guest_is_fenced(hypervisor, command, status, message):
+    conf = VIRSH + '[node 3]\nplug = vm-node3\n'
+    hypervisor.shell(f'virsh {command} vm-node3')
+    assert f'the node is {status}' in hypervisor.query(conf, 0)
+    assert message in hypervisor.fence(conf, 'power')
+    assert hypervisor.switched() == ['vm-node3 off']
+
+
+@slow
+@pytest.mark.parametrize('guest', ['in-shutdown', 'crashed', 'pmsuspended'])
+def test_guest_in_any_state_but_shut_off_is_not_off(hypervisor, guest):
+    assert 'Timed out waiting to power OFF' in hypervisor.fence(
+        VIRSH + f'[node 3]\nplug = {guest}\noption.ip = 192.0.2.199\noption.power_timeout = 2\n',
+        'none')
+
+
+@slow
+@pytest.mark.parametrize('settings', [
+    'plug = vm-typo', 'plug = vm-typo\noption.missing_as_off = 1',
+    'plug = vm-node3\noption.username = nosudo\noption.use_sudo = 1'])
+def test_unknown_guest_or_refusal_by_sudo_is_no_fence(hypervisor, settings):
+    assert re.search('existing name|has no plug',
+                     hypervisor.query(VIRSH + f'[node 3]\n{settings}\n', 1))
+    hypervisor.fence(VIRSH + f'[node 3]\n{settings}\n', 'none')
+    assert not hypervisor.switched()
+
+
+@slow
+def test_stopped_guest_is_fenced_with_missing_as_off(hypervisor):
+    hypervisor.shell('virsh destroy vm-node3')
+    hypervisor.fence(VIRSH + 'option.missing_as_off = 1\n[node 3]\nplug = vm-node3\n', 'power')
+
+
+@slow
+def test_name_that_the_shell_would_interpret_is_refused(hypervisor):
+    assert 'UUID' in hypervisor.fence(VIRSH + '[node 3]\nplug = vm(4)\n', 'none')
+
+
+@slow
+def test_number_that_virsh_would_take_for_an_id_is_refused(hypervisor):
+    number = hypervisor.shell('virsh domid vm-node3')
+    output = hypervisor.fence(VIRSH + f'[node 3]\nplug = {number}\n', 'none')
+    assert not hypervisor.switched()
+    assert 'UUID' in output
+
+
+@slow
+def test_prompt_in_the_login_banner_is_no_fence(hypervisor):
+    """An early match of the prompt makes the agent miss each reply: fence-agents, report 307."""
+    ssh = hypervisor.write('ssh', '#!/bin/sh\necho "[EXPECT]#"\n'
+                           'exec ssh -o StrictHostKeyChecking=accept-new "$@"\n', 0o700)
+    assert 'Already OFF' in hypervisor.fence(
+        VIRSH + f'option.ssh_path = {ssh}\n[node 3]\nplug = vm-node3\n', 'none')
+
+
+@slow
+def test_node_that_is_already_off_is_rebooted_despite_method_cycle(devices):
+    """A BMC refuses to cycle the power of such a node: fence-agents, report 596."""
+    devices.write('off/192.0.2.103', '')
+    devices.fence(BMC + 'action = reboot\noption.method = cycle\n[node 3]\n'
+                  'option.ip = 192.0.2.103\n', 'power')
+    assert devices.switched() == ['192.0.2.103 on']
 
 
 @slow
 @pytest.mark.parametrize('state, result, message', [
     ('Migrating - Running', 'none', 'switched nothing'), ('Running', 'power', 'Powered OFF')])
-def test_partition_counts_only_if_the_agent_has_stopped_it(devices, virsh, state, result, message):
+def test_partition_counts_only_if_the_agent_has_stopped_it(devices, state, result, message):
     devices.write('guest-state', state + '\n')
     assert message in devices.fence(
-        virsh.replace('fence_virsh', 'fence_lpar') + 'option.managed = frame\n'
+        VIRSH.replace('fence_virsh', 'fence_lpar') + 'option.managed = frame\n'
+        'option.ssh_path = /usr/bin/hmc-ssh\n'
         'option.command_prompt = EXPECT]#\n[node 3]\nplug = node3\n', result)
 
 
@@ -341,17 +477,17 @@ def test_redfish(devices):
 
 @slow
 @pytest.mark.parametrize('level', ['here there', 'there here'])
-def test_level_of_hypervisors_finds_the_guest_on_either(devices, level):
+def test_level_of_hypervisors_finds_the_guest_on_either(hypervisor, level):
     conf = ''.join(f'[device {name}]\nagent = /usr/sbin/fence_virsh\noption.ip = {address}\n'
-                   f'option.username = root\noption.identity_file = {devices.write("id", "")}\n'
-                   'option.missing_as_off = 1\noption.power_timeout = 1\noption.retry_on = 0\n'
+                   'option.username = root\noption.identity_file = /root/.ssh/fence\n'
+                   'option.missing_as_off = 1\noption.power_timeout = 2\noption.retry_on = 0\n'
                    for name, address in (('here', '192.0.2.200'), ('there', '192.0.2.199')))
     conf += (f'[node 3]\naction = reboot\nlevel = {level}\n'
              'here.plug = vm-node3\nthere.plug = vm-node3\n')
-    assert devices.query(conf, 0).count('ok, the node is on') == 2
-    assert 'has no plug' in devices.query(conf.replace('vm-node3', 'vm-typo'), 1)
-    devices.fence(conf, 'power')
-    assert devices.switched() == ['vm-node3 off', 'vm-node3 on']
+    assert hypervisor.query(conf, 0).count('ok, the node is on') == 2
+    assert 'has no plug' in hypervisor.query(conf.replace('vm-node3', 'vm-typo'), 1)
+    hypervisor.fence(conf, 'power')
+    assert hypervisor.switched() == ['vm-node3 off', 'vm-node3 on']
 
 
 def manual_examples():
@@ -367,8 +503,9 @@ def manual_examples():
 
 @slow
 @pytest.mark.parametrize('conf', manual_examples())
-def test_example_in_the_manual(devices, conf):
-    conf = conf.replace('/root/.ssh/fence', str(devices.write('id', '')))
+def test_example_in_the_manual(namespace, hypervisor_namespace, conf):
+    devices = hypervisor_namespace if 'fence_virsh' in conf else namespace
+    devices.reset()
     if 'type = storage' in conf:
         # The disks are examined only once the settings are accepted; see also test_fence_scsi.py.
         assert 'is not a block device' in devices.query(conf, 1)
