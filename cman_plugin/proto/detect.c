@@ -262,12 +262,34 @@ static void update_unknown_node_status(struct cman_sm *sm, u32 index, const stru
 	/* A conflict arises if two different nodelists were forced with the same version. */
 	bool conflict = msg->version == own->version && !cman_is_joint_config(own) &&
 			msg->options.nodelist_digest != sm->options.nodelist_digest;
+	/*
+	 * Our nodelist lists every member of a cluster that is one step ahead (safety.rst, T2), so
+	 * we can fence them all. Wait for such a member only while it may still send its nodelist.
+	 */
+	bool next_step = msg->origin == cman_initial_nodelist_digest(sm) &&
+			 msg->version == own->version + 1;
 
 	if (msg->origin != cman_initial_nodelist_digest(sm) || msg->version > own->version ||
 	    conflict)
-		record_unknown_node(sm, nodeid, msg->role);
+		record_unknown_node(sm, nodeid, next_step ? CMAN_ROLE_DISCOVERING : msg->role);
 	else
 		forget_unknown_node(&sm->detect.unknown, nodeid);
+}
+
+/* A node's own HELLO says whether it is a witness. Ask the peers only about nodes never heard. */
+static void update_known_witnesses(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
+{
+	struct cman_detect *detect = &sm->detect;
+	u32 i;
+
+	detect->witnesses &= ~cman_bit(index);
+	if (msg->options.flags & CMAN_OPTF_WITNESS)
+		detect->witnesses |= cman_bit(index);
+	if (msg->origin != cman_initial_nodelist_digest(sm))
+		return;
+	cman_for_each(i, msg->witnesses & cman_monitored_nodes(sm))
+		if (!detect->peers[i].member.last_rx_ms && !detect->peers[i].other.last_rx_ms)
+			detect->witnesses |= cman_bit(i);
 }
 
 void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
@@ -280,6 +302,7 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	update_peer_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
 			       from->incarnation, msg);
 	update_unknown_node_status(sm, from->index, msg);
+	update_known_witnesses(sm, from->index, msg);
 	/*
 	 * Clear the disconnected flag, unless the node is a member and this HELLO comes from a
 	 * different incarnation than the one in the view.

@@ -7,6 +7,7 @@
 #include "emit.h"
 #include "leave.h"
 #include "liveness.h"
+#include "quorum.h"
 
 /* How long a departed node resends the new view; short enough for a leave to finish in 2 s. */
 #define LINGER_MS 1200
@@ -20,6 +21,16 @@ void cman_leave_start(struct cman_sm *sm)
 		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 }
 
+/*
+ * After a clean leave, the remaining members admit nodes without fencing anyone. A witness must not
+ * hand a history that may have been abandoned to a minority in this way (safety.rst, P11).
+ */
+static bool must_leave_unannounced(const struct cman_sm *sm)
+{
+	return cman_history_may_be_abandoned(sm) &&
+	       !cman_has_enough_votes(sm, sm->members & ~cman_self_bit(sm));
+}
+
 /* If this node is leaving, send or resend LEAVE to the coordinator. */
 void cman_leave_tick(struct cman_sm *sm)
 {
@@ -28,7 +39,7 @@ void cman_leave_tick(struct cman_sm *sm)
 
 	if (!sm->leave.requested || sm->leave.lingering)
 		return;
-	if (sm->members == cman_self_bit(sm)) {
+	if (sm->members == cman_self_bit(sm) || must_leave_unannounced(sm)) {
 		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 	} else if (coordinator == sm->self) {
 		cman_leave_record_request(sm, sm->self);
@@ -71,6 +82,11 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	sm->leave.evicted_by = cman_nodeid(sm, from->index);
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
 		return leave_unless_recently_quorate(sm);
+	/* The generations of an abandoned history prove nothing (safety.rst, P11). */
+	if (sm->config.witness && !sm->leave.requested) {
+		cman_sm_terminate(sm, CMAN_ACT_EVICTED, msg->code);
+		return CMAN_DROP_NONE;
+	}
 	if (!from->member && msg->generation == sm->state.generation) {
 		/* The peer's view conflicts with ours: each partition has fenced the other. */
 		if (!sm->config.two_node)

@@ -10,12 +10,14 @@
  * @all: the configured nodes
  * @acceptors: members of the current view
  * @answered: acceptors that replied to this ballot
- * @ended: silent acceptors that were fenced, or replaced by a new incarnation
+ * @ended: silent acceptors that were fenced, replaced by a new incarnation, or excused
  * @present: non-members that have answered a join challenge since a node was last added to @ended
  * @fenced_all: nodes whose previous incarnations are all fenced. The fence must have been requested
  *              after @ended last grew, and while the nodes in @base were present.
  * @base: acceptors and non-members that have been continuously present. While these nodes hold a
  *        majority, no other partition can admit a node.
+ * @excused: missing witnesses that need no fence; see cman_excusable_witnesses()
+ * @abandoned: true if the other nodes may have abandoned the history of these acceptors
  */
 struct cman_vote_count {
 	cman_set all;
@@ -25,10 +27,19 @@ struct cman_vote_count {
 	cman_set present;
 	cman_set fenced_all;
 	cman_set base;
+	cman_set excused;
+	bool abandoned;
 };
 
 bool cman_acceptors_may_decide(const struct cman_config *config,
 			       const struct cman_vote_count *count);
+
+/* Return the witnesses that need no fence if only the acceptors in @answered reply. */
+cman_set cman_excusable_witnesses(const struct cman_sm *sm, cman_set answered);
+/* True if this node is a witness that the other nodes may have excused (safety.rst, P11). */
+bool cman_history_may_be_abandoned(const struct cman_sm *sm);
+/* True if @incarnation of node @index is a witness that was removed, or is being removed. */
+bool cman_is_dismissed_witness(const struct cman_sm *sm, u32 index, u64 incarnation);
 
 /* True if the acceptors in @answered are enough to decide a value (safety.rst, P2 and P7). */
 bool cman_paxos_quorum_reached(const struct cman_sm *sm, cman_set answered);

@@ -3,11 +3,13 @@
  * Recovery from the loss of a majority (safety.rst, P7). The coordinator must establish that every
  * unreachable Paxos acceptor has ended, that is, can never vote again. An acceptor has ended if its
  * node has restarted and the previous incarnation can no longer do I/O. Otherwise, the coordinator
- * requests a pre-quorum fence. quorum.c determines when the remaining acceptors may decide.
+ * requests a pre-quorum fence, unless it can excuse the acceptor as a witness (P11). quorum.c
+ * determines when the remaining acceptors may decide.
  */
 #include "admit.h"
 #include "emit.h"
 #include "liveness.h"
+#include "quorum.h"
 #include "recover.h"
 
 static bool member_is_replaced_by_restart(struct cman_sm *sm, u32 index)
@@ -89,7 +91,33 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
 }
 
 /*
- * Add the @silent acceptors that were fenced or have restarted to recover.ended.
+ * Return true if pre-quorum fencing may start. Normally, it starts two failure detection times
+ * after the majority was lost, so that rebooting nodes can return without being fenced. With
+ * two_node, it starts immediately, because the peer may be racing to fence this node.
+ */
+static bool may_start_prequorum_fencing(const struct cman_sm *sm)
+{
+	return sm->config.two_node ||
+	       sm->now - sm->recover.lost_since_ms >= 2 * cman_failure_timeout_ms(sm);
+}
+
+/*
+ * Return the witnesses to excuse now. Excuse a witness when it would otherwise be fenced, and only
+ * if its vote is not needed: a joiner with its node ID could be a clone, and the node would then
+ * vote in two partitions.
+ */
+static cman_set witnesses_to_excuse(const struct cman_sm *sm, cman_set silent)
+{
+	cman_set witnesses = cman_excusable_witnesses(sm, sm->members & ~silent);
+	cman_set present = (sm->members & ~silent) | cman_joiners_answered_any_challenge(sm);
+
+	if (!may_start_prequorum_fencing(sm) || !cman_has_enough_votes(sm, present & ~witnesses))
+		return 0;
+	return witnesses;
+}
+
+/*
+ * Add the @silent acceptors that were fenced, have restarted or are excused to recover.ended.
  *
  * Return the nodes that need a new join challenge: all nodes if an acceptor was added, otherwise
  * none. The added acceptor may have admitted other nodes to a view that this node has not seen.
@@ -110,6 +138,7 @@ static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 			newly_ended |= cman_bit(i);
 		}
 	}
+	newly_ended |= witnesses_to_excuse(sm, silent) & silent & ~recover->ended;
 	if (!newly_ended)
 		return 0;
 	recover->ended |= newly_ended;
@@ -157,17 +186,6 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
 	action->fence.cookie = fence->cookie;
 	action->fence.delay_ms = fence_race_delay_ms(sm);
 	cman_log(sm, CMAN_LOG_PREQUORUM_FENCE, index, incarnation, 0);
-}
-
-/*
- * Return true if pre-quorum fencing may start. Normally, it starts two failure detection times
- * after the majority was lost, so that rebooting nodes can return without being fenced. With
- * two_node, it starts immediately, because the peer may be racing to fence this node.
- */
-static bool may_start_prequorum_fencing(const struct cman_sm *sm)
-{
-	return sm->config.two_node ||
-	       sm->now - sm->recover.lost_since_ms >= 2 * cman_failure_timeout_ms(sm);
 }
 
 static void request_member_fences(struct cman_sm *sm, cman_set set)
@@ -232,9 +250,10 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 	 * After a delay, fence all absent nodes, because an unreachable member might have admitted
 	 * any of them to the cluster.
 	 */
-	if (silent && !sm->config.two_node &&
+	set = sm->all & ~present & ~cman_excusable_witnesses(sm, sm->members & ~silent);
+	if ((silent || cman_history_may_be_abandoned(sm)) && !sm->config.two_node &&
 	    sm->now - sm->recover.ended_ms >= 2 * cman_failure_timeout_ms(sm))
-		request_all_incarnation_fences(sm, sm->all & ~present & ~sm->recover.fenced_all);
+		request_all_incarnation_fences(sm, set & ~sm->recover.fenced_all);
 }
 
 cman_set cman_recover_tick(struct cman_sm *sm)

@@ -241,6 +241,8 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 		if (msg->role == CMAN_ROLE_MEMBER && !cman_self_is_removed(sm) &&
 		    !cman_has_removal_notice(sm))
 			cman_join_start_or_continue(sm, from->index);
+	} else if (cman_is_dismissed_witness(sm, from->index, from->incarnation)) {
+		cman_send_evicted_msg(sm, from);
 	} else if (cman_consensus_recv_hello(sm, from, msg)) {
 		sm->leave.mutually_fenced = true;
 	} else {
@@ -419,6 +421,10 @@ static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_eve
 		      cman_is_member(sm, from.index, from.incarnation);
 	if (sm->leave.lingering && msg.type != CMAN_MSG_HELLO)
 		return CMAN_DROP_STATE;
+	/* The witness may have a history that this cluster has abandoned (safety.rst, P11). */
+	if (msg.type != CMAN_MSG_HELLO &&
+	    cman_is_dismissed_witness(sm, from.index, from.incarnation))
+		return CMAN_DROP_STALE;
 	if (from.member)
 		cman_recover_clear_fenced_flag(sm, from.index);
 	return sm_dispatch_msg(sm, &from, &msg);
@@ -606,6 +612,7 @@ static void sm_send_hello(struct cman_sm *sm)
 	msg.min_slot = cman_min_learned_slot(sm);
 	msg.votes = sm->quorate.votes;
 	msg.in_grace = sm->detect.in_grace;
+	msg.witnesses = sm->detect.witnesses;
 	msg.unknown_nodeid = sm->role == CMAN_ROLE_MEMBER ? 0 :
 							    cman_find_unknown_node_seen_locally(sm);
 	msg.progress_age_ms = (u32)min_t(u64, sm->progress_age_ms, ~0U);

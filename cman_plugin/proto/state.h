@@ -83,6 +83,8 @@ struct cman_detect {
 	cman_set lost;		/* nodes that the transport reported as disconnected */
 	cman_set unreachable;	/* peers that timed out, are stalled, or are in @lost */
 	cman_set duplicates;	/* nodes with two live incarnations */
+	/* Nodes that were witnesses when last heard, here or by a peer. Only a hint. */
+	cman_set witnesses;
 	cman_set dead;		/* members that most other members cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
 	u64 starved_ms;		/* when the local heartbeat timer last ran late */
@@ -153,7 +155,7 @@ struct cman_prequorum_fence {
 struct cman_recover {
 	/* When the majority was lost, or 0 while this node is part of a majority. */
 	u64 lost_since_ms;
-	cman_set ended;		/* unreachable members that were fenced or have restarted */
+	cman_set ended;		/* unreachable members: fenced, restarted or excused */
 	u64 ended_ms;		/* when a node was last added to @ended */
 	/* nodes that have stayed present since the fences in @fenced_all were requested */
 	cman_set base;

@@ -172,7 +172,7 @@ void cman_format_wait_status(const struct cman_config *config,
 				  wait->unknown_nodeid);
 		else
 			scnprintf(text, len,
-				  "no cluster yet: {node %u} has this cluster's key but a different nodelist; use the same nodelist on all nodes",
+				  "no cluster yet: {node %u} has this cluster's key but a different nodelist; start it if down, or correct the nodelists",
 				  wait->unknown_nodeid);
 		break;
 	case CMAN_FORM_OUTDATED:

@@ -157,6 +157,7 @@ enum cman_option cman_options_find_mismatch(const struct cman_options *a,
  * @decided: ACCEPT: last slot decided under this ballot, or 0
  * @votes: HELLO: votes of the members present, including the sender
  * @in_grace: HELLO: members that are in their grace period after a loss of quorum
+ * @witnesses: HELLO: nodes whose last known incarnation was a witness; omitted if there are none
  * @unknown_nodeid: HELLO: an unknown node that keeps the sender from bootstrapping, or 0
  * @stored: HELLO: version of the nodelist on the sender's disk, plus 1; 0 if none
  * @version: HELLO: version of the sender's nodelist
@@ -193,6 +194,7 @@ struct cman_msg {
 	u32 votes;
 	u32 unknown_nodeid;
 	cman_set in_grace;
+	cman_set witnesses;
 	u64 stored;
 	u64 version;
 	u64 origin;

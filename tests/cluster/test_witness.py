@@ -190,21 +190,35 @@ def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
 
 
 @pytest.mark.slow
-def test_witness_is_confirmed_off_after_a_second_failure(lab):
-    """The missing witness may have accepted a decision that node 1 missed (safety.rst, P7)."""
+@pytest.mark.parametrize('failure', ['before', 'together', 'partitioned'])
+def test_storage_nodes_resume_while_the_witness_stays_down(lab, failure):
+    """The witness fails before node 2 or with it, or is only cut off (safety.rst, P11)."""
     cluster, filesystem = start_with_witness(lab)
-    lab.hosts[WITNESS].kill()
-    cluster.wait_members(STORAGE_NODES)
-    lab.hosts[2].kill()
+    filesystem.create_file_only_in_journal(2)
     since = lab.cursor()
+    if failure == 'partitioned':
+        lab.network.partition(STORAGE_NODES, [WITNESS])
+    else:
+        lab.hosts[WITNESS].kill()
+    if failure == 'before':
+        cluster.wait_members(STORAGE_NODES)
+    lab.hosts[2].kill()
+    configuration.wait_output(lab.hosts[1], 'status', 'NOT quorate')
     boot_and_start_unit(cluster, 2)
     # Node 2 has rebooted, but must still be fenced.
     cluster.wait_fenced(2, since)
     boot_and_start_unit(cluster, 2)
-    configuration.wait_output(lab.hosts[1], 'status', 'vcsctl fence confirm node3')
-    lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
     configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
     filesystem.write_on_all([1])
+    filesystem.verify_synced_writes(1)
+
+    if failure == 'partitioned':
+        lab.network.heal()
+    else:
+        boot_and_start_unit(cluster, WITNESS)
+    configuration.wait_members(lab.hosts[1], lab.nodeids)
+    filesystem.write_on_all([1])
+    assert not fence_attempts(lab, 1) and not fence_attempts(lab, WITNESS)
 
 
 @pytest.mark.slow
@@ -220,28 +234,6 @@ def test_cluster_recovers_after_the_witness_and_a_storage_node_fail_together(lab
     configuration.wait_members(lab.hosts[2], lab.nodeids)
     filesystem.write_on_all([1])
     assert not fence_attempts(lab, WITNESS)
-
-
-@pytest.mark.slow
-def test_witness_that_fails_with_a_storage_node_and_stays_off_is_confirmed_twice(lab):
-    """Once for the incarnation that was a member, and once for all later incarnations."""
-    cluster, filesystem = start_with_witness(lab)
-
-    def confirm(reason):
-        configuration.wait_output(lab.hosts[1], 'fence list -j', reason)
-        lab.poll(lambda: not cluster[1].vcsctl('fence confirm lab node3 --yes', 120)[0],
-                 what='the confirmation to be accepted')
-
-    since = lab.cursor()
-    for nodeid in 2, WITNESS:
-        lab.hosts[nodeid].kill()
-    boot_and_start_unit(cluster, 2)
-    confirm('to remove the node')
-    cluster.wait_fenced(2, since)
-    boot_and_start_unit(cluster, 2)
-    confirm('for the remaining members')
-    configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
-    filesystem.write_on_all([1])
 
 
 @pytest.mark.slow

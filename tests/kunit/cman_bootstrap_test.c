@@ -641,6 +641,31 @@ static void acceptor_repeats_formation_checks_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, send_form_request(w, 1, 1, NULL), CMAN_DROP_OPTIONS);
 }
 
+/* Node 3 sends one heartbeat as a member with nodelist @version, and dies. */
+static bool forms_after_hearing_newer_member(struct kunit *test, u64 version)
+{
+	struct sm_world *w = sm_world_create(test, 3, false);
+	struct cman_msg hello = {
+		.type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER, .generation = 2,
+		.version = version,
+	};
+
+	sm_start_nodes(w, 2, 100);
+	hello.origin = cman_initial_nodelist_digest(w->nodes[0].sm);
+	hello.options = w->nodes[0].sm->options;
+	hello.options.nodelist_digest++;
+	KUNIT_ASSERT_EQ(test, sm_inject_as(w, 2, 77, 0, &hello), CMAN_DROP_NONE);
+	sm_run_ticks(w, 200);
+	return sm_status_of(&w->nodes[0]).quorate;
+}
+
+/* Only a cluster that is one version ahead is sure to have no unlisted member (safety.rst, P9). */
+static void dead_member_blocks_formation_unless_one_version_ahead_test(struct kunit *test)
+{
+	KUNIT_EXPECT_TRUE(test, forms_after_hearing_newer_member(test, 1));
+	KUNIT_EXPECT_FALSE(test, forms_after_hearing_newer_member(test, 2));
+}
+
 static struct kunit_case cman_bootstrap_cases[] = {
 	KUNIT_CASE(invalid_config_is_rejected_test),
 	KUNIT_CASE(majority_forms_cluster_after_join_wait_test),
@@ -670,6 +695,7 @@ static struct kunit_case cman_bootstrap_cases[] = {
 	KUNIT_CASE(formation_needs_majority_test),
 	KUNIT_CASE(acceptor_rejects_invalid_first_view_test),
 	KUNIT_CASE(acceptor_repeats_formation_checks_test),
+	KUNIT_CASE(dead_member_blocks_formation_unless_one_version_ahead_test),
 	{}
 };
 

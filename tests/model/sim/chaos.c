@@ -81,6 +81,10 @@ static void choose_fault_rates(struct sim *sim)
 /* Some seeds run a special scenario, which overrides the random configuration. */
 static void choose_scenario(struct sim *sim)
 {
+	if (sim->lost_witness) {
+		sim_lost_witness_setup(sim);
+		return;
+	}
 	if (sim_is_scripted_seed(sim))
 		sim_script_setup(sim);
 	if (sim->adversary)
@@ -95,8 +99,10 @@ static void choose_scenario(struct sim *sim)
 		sim_power_cut_setup(sim);
 	else if (sim->reconfig)
 		sim_reconfig_setup(sim);
-	if (sim->witness && !sim->power_cuts && sim->n > 2 && !sim->scripted && !sim->fault_free)
+	if (sim->witness && !sim->power_cuts && sim->n > 2 && !sim->scripted && !sim->fault_free) {
 		sim->witnesses = BIT_ULL(sim->n - 1);
+		sim->unfenceable |= sim->witnesses;
+	}
 }
 
 static void init_machines(struct sim *sim)
@@ -125,7 +131,7 @@ void sim_setup(struct sim *sim)
 	choose_fault_rates(sim);
 	choose_scenario(sim);
 	init_machines(sim);
-	if (sim->power_cuts)
+	if (sim->power_cuts || sim->lost_witness)
 		return;
 	heal_at = 15000 + sim_random_below(sim, 25000);
 	if (!sim->heal_at)
@@ -280,12 +286,12 @@ static u64 expected_members(const struct sim *sim)
 	return sim->reconfig ? sim_machines_eligible_to_join(sim) : BIT_ULL(sim->n) - 1;
 }
 
-/* Returns true if @inc is writing or, if it is a witness, is a quorate member. */
-bool sim_is_in_service(const struct sim *sim, const struct sim_inc *inc)
+/* Returns true if @inc is writing or, if it has no listeners, is a quorate member. */
+bool sim_is_in_service(const struct sim_inc *inc)
 {
 	if (!inc || !inc->core->joined)
 		return false;
-	return sim->witnesses & BIT_ULL(inc->node) ? inc->core->quorate : inc->core->writing;
+	return inc->unmounted ? inc->core->quorate : inc->core->writing;
 }
 
 static bool has_converged(struct sim *sim)
@@ -296,7 +302,7 @@ static bool has_converged(struct sim *sim)
 	cman_for_each(i, expected_members(sim)) {
 		struct sim_inc *inc = sim_current_incarnation(sim, i);
 
-		if (!first || !sim_is_in_service(sim, inc) ||
+		if (!first || !sim_is_in_service(inc) ||
 		    inc->core->view.nr_members != hweight64(expected_members(sim)) ||
 		    cman_is_joint_config(&inc->nodelist) ||
 		    inc->nodelist.version != sim->newest.version ||

@@ -16,6 +16,9 @@
  *  - a node counts as fenced while its previous incarnation still writes;
  *  - a node starts to write while a node outside its view is still writing;
  *  - a minority is quorate.
+ *
+ * An excused witness counts as ended, because it cannot write. Any node that learns a conflicting
+ * view from such a witness still fails the seed.
  */
 #include <stdarg.h>
 #include <stdlib.h>
@@ -272,15 +275,52 @@ static void discard_view(struct sim *sim, const struct sim_view *view)
 	model_cover("generation reused after its members died", 1);
 }
 
-/* Returns true if every incarnation that published @view has ended or has been fenced. */
+static bool history_counts(const struct sim_inc *inc)
+{
+	return inc->up && !inc->fenced && !inc->excused;
+}
+
+/* Returns true if every incarnation that published @view has ended, or was fenced or excused. */
 static bool view_members_have_ended(const struct sim *sim, const struct sim_view *view)
 {
 	u32 i;
 
 	for (i = 0; i < view->nr_publishers; i++)
-		if (sim->incs[view->publishers[i]]->up && !sim->incs[view->publishers[i]]->fenced)
+		if (history_counts(sim->incs[view->publishers[i]]))
 			return false;
 	return true;
+}
+
+static bool admits_a_node(const struct cman_view *view)
+{
+	u32 i;
+
+	for (i = 0; i < view->nr_members; i++)
+		if (view->members[i].joined_generation == view->generation)
+			return true;
+	return false;
+}
+
+/*
+ * Called for each @member of a new view that admits a node. If @member is an excused witness, its
+ * history counts again, so no member of the history that replaced it may be left.
+ */
+static void revive_abandoned_history(struct sim *sim, const struct vcs_member *member)
+{
+	struct sim_inc *inc = find_incarnation(sim, sim_node_index(sim, member->nodeid),
+					       member->incarnation);
+	const struct sim_view *view;
+
+	if (!inc || !inc->excused)
+		return;
+	for (view = sim->views; view && inc->departed; view = view->next)
+		if (view->uuid == inc->uuid && view->generation >= inc->departed->generation &&
+		    !view_contains(view, inc->node, inc->incarnation) &&
+		    !view_members_have_ended(sim, view))
+			model_fail("witness %u continues an abandoned history", inc->id);
+	model_cover("witness continues after fencing the survivors", !!inc->departed);
+	inc->departed = NULL;
+	inc->excused = false;
 }
 
 /*
@@ -353,8 +393,11 @@ void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view
 	if (sim->lone_node && view->generation == 1 && !sim_may_form_cluster(sim, inc))
 		model_fail("incarnation %u formed a second cluster", inc->id);
 	check_view_sequence(inc, uuid, view);
-	if (inc->fenced)
+	if (inc->fenced || inc->excused)
 		now = find_discarded_view(now, view);
+	if ((!now || now->digest != view_digest(view)) && admits_a_node(view))
+		for (i = 0; i < view->nr_members; i++)
+			revive_abandoned_history(sim, &view->members[i]);
 	if (now && now->digest != view_digest(view)) {
 		if (!view_members_have_ended(sim, now))
 			model_fail("incarnation %u: conflicting view %u.%llu", inc->id,
@@ -380,7 +423,7 @@ static bool delivered_by_live_node(struct sim *sim, const struct sim_view *view,
 	for (i = 0; i < view->nr_publishers; i++) {
 		struct sim_inc *inc = sim->incs[view->publishers[i]];
 
-		if (inc != except && inc->up && !inc->fenced &&
+		if (inc != except && history_counts(inc) &&
 		    (inc->core->info != view || inc->core->nr_msgs > n))
 			return true;
 	}

@@ -84,8 +84,7 @@ static void check_listener_start(struct sim *sim, const struct sim_inc *inc, u32
 		const struct sim_listener *peer;
 
 		if (!other || other == inc || other->fenced ||
-		    other->uuid != inc->uuid || !other->core->joined ||
-		    (sim->witnesses & BIT_ULL(i)))
+		    other->uuid != inc->uuid || !other->core->joined || other->unmounted)
 			continue;
 		peer = &other->core->listeners[g];
 		if (listener_is_registered(other, g) && listener_is_active(peer) &&
@@ -103,7 +102,7 @@ void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq)
 	for (i = 0; i < sim->n; i++) {
 		const struct sim_inc *other = sim_current_incarnation(sim, i);
 
-		if (other && other != inc && !other->fenced && !(sim->witnesses & BIT_ULL(i)) &&
+		if (other && other != inc && !other->fenced && !other->unmounted &&
 		    other->core->joined && other->uuid == inc->uuid &&
 		    listener_is_active(&other->core->listeners[SIM_FS]) &&
 		    other->core->listeners[SIM_FS].recovery_seq > seq)
@@ -213,7 +212,7 @@ void sim_listeners_advance(struct sim *sim, struct sim_inc *inc)
 {
 	u32 g;
 
-	if (!inc->core->joined || (sim->witnesses & BIT_ULL(inc->node)))
+	if (!inc->core->joined || inc->unmounted)
 		return;
 	for (g = 0; g < SIM_GROUPS; g++)
 		listener_advance(sim, inc, g);

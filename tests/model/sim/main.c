@@ -144,6 +144,9 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 	case SIM_POWER_CUT:
 		sim_power_cut_step(sim);
 		break;
+	case SIM_LOST_WITNESS:
+		sim_lost_witness_step(sim);
+		break;
 	case SIM_CHECK_PROGRESS:
 		break;
 	}
@@ -184,15 +187,25 @@ static void require_coverage(const struct sim *sim)
 	model_require_coverage("group recovery completed");
 	model_require_coverage("view");
 	model_require_coverage("fence");
+	if (sim->lost_witness) {
+		model_require_coverage("resumed without the witness");
+		model_require_coverage("witness with an abandoned view");
+		model_require_coverage("witness alone in an abandoned view");
+		model_require_coverage("witness continues after fencing the survivors");
+		model_require_coverage("former witness writes");
+		return;
+	}
 	if (sim->power_cuts) {
 		model_require_coverage("power cut of all nodes with different stored nodelists");
 		model_require_coverage("majority resumed");
 		model_require_coverage("member adopts a joint nodelist");
 		model_require_coverage("member adopts a final nodelist");
-		if (sim->witness)
+		if (sim->witness) {
 			model_require_coverage("resumed with a restarted witness");
-		else
+			model_require_coverage("resumed without the witness");
+		} else {
 			model_require_coverage("one of two nodes continued during a change");
+		}
 		return;
 	}
 	model_require_coverage("takeover with a recovered value");
@@ -267,6 +280,8 @@ int main(int argc, char **argv)
 		{ "power-cuts", "cut the power during a nodelist change, and check liveness",
 		  &simulation.power_cuts, NULL },
 		{ "witness", "make one node a witness", &simulation.witness, NULL },
+		{ "lost-witness", "cut off a witness that knows more than the survivors",
+		  &simulation.lost_witness, NULL },
 		{ "nodes", "use this number of nodes", NULL, &simulation.force_nodes },
 		{ }
 	};

@@ -77,7 +77,9 @@ void sim_incarnation_start(struct sim *sim, u32 node)
 	memcpy(info.machine_id, machine->machine_id, VCS_MACHINE_ID_LEN);
 	memcpy(uuid.id, random, VCS_UUID_LEN);
 	config.nodeid = sim->config.nodes.node[node].nodeid;
-	config.witness = sim->witnesses & BIT_ULL(node);
+	inc->witness = sim->witnesses & BIT_ULL(node);
+	inc->unmounted = inc->witness || (sim->unmounted & BIT_ULL(node));
+	config.witness = inc->witness;
 	sim_lone_node_set_nodelist(sim, node, &config);
 	cman_sm_init(inc->sm, &config, inc->incarnation, &info, &uuid, sim->now);
 	inc->nodelist = config.nodes;
@@ -322,7 +324,7 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 	}
 	/* Sometimes crash a coordinator right after it has sent a proposal. */
 	if (proposes && !sim->healed && !sim->scripted && !sim->fault_free && !sim->power_cuts &&
-	    sim_chance(sim, 4)) {
+	    !sim->lost_witness && sim_chance(sim, 4)) {
 		u32 node = inc->node;
 
 		sim_crash(sim, node);

@@ -128,6 +128,19 @@ static void check_joiners_admitted(struct sim *sim, const struct sim_inc *inc,
 	}
 }
 
+/* A running witness in @ended keeps a history that may be abandoned (safety.rst, P11). */
+static void mark_excused_witnesses(struct sim *sim, const struct sim_inc *proposer, u64 ended)
+{
+	u32 i;
+
+	cman_for_each(i, ended) {
+		struct sim_inc *inc = sim_current_incarnation(sim, i);
+
+		if (inc && inc->witness && inc->incarnation == proposer->acceptor_incs[i])
+			inc->excused = true;
+	}
+}
+
 static void record_proposal(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
 {
 	u64 value = digest_bytes(msg->value, msg->value_len);
@@ -154,6 +167,7 @@ static void record_proposal(struct sim *sim, struct sim_inc *inc, const struct c
 	ballot->accepted = BIT_ULL(inc->node);
 	ballot->nodelist = inc->nodelist;
 	ballot->ended = sim_indexes_to_machines(sim, &inc->nodelist, msg->ended);
+	mark_excused_witnesses(sim, inc, ballot->ended);
 	for (other = *slot; other; other = other->next)
 		check_later_ballot_keeps_value(sim, other, ballot);
 	ballot->next = *slot;
@@ -225,8 +239,11 @@ static void record_current_view(struct sim *sim, struct sim_inc *inc, const stru
 		     view->generation;
 	inc->acceptors = 0;
 	for (i = 0; i < view->nr_members; i++) {
+		u32 node = sim_node_index(sim, view->members[i].nodeid);
+
 		inc->view = sim_hash64(inc->view ^ view->members[i].incarnation);
-		inc->acceptors |= BIT_ULL(sim_node_index(sim, view->members[i].nodeid));
+		inc->acceptors |= BIT_ULL(node);
+		inc->acceptor_incs[node] = view->members[i].incarnation;
 	}
 }
 

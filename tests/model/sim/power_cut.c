@@ -7,14 +7,13 @@
  *  - if the running machines are a majority, all of them must return to service;
  *  - a member whose machine kept its power must not have been evicted or fenced.
  *
- * With --witness, one machine is a witness, and every attempt to fence it fails.
+ * With --witness, one machine is a witness, and every attempt to fence it fails. It may stay off.
  */
 #include "sim.h"
 
 #define POLL_MS		200
 #define CHANGE_POLL_MS	5
 #define CHANGE_MS	700	/* the power fails before any member becomes suspect */
-#define BOOT_MS		100	/* longer than any packet from before the power cut is in flight */
 #define RESUME_MS	60000	/* limit for a majority to return to service */
 #define BLOCKED_MS	5000	/* maximum length of a round without a majority */
 #define ROUNDS		4
@@ -100,14 +99,16 @@ static void switch_off(struct sim *sim, u64 machines)
 	cut.switched_on &= ~machines;
 }
 
+/* After a short boot, a machine still receives packets from before the power cut. */
 static void switch_on(struct sim *sim, u64 machines)
 {
+	u32 boot_ms = sim_chance(sim, 300) ? 30 : 1600;
 	u32 i;
 
 	cman_for_each(i, machines) {
 		sim->machines[i].out_of_service = false;
 		sim_schedule_event(sim, SIM_START,
-				   sim->now + BOOT_MS + sim_random_below(sim, 1500))->node = i;
+				   sim->now + sim_random_below(sim, boot_ms))->node = i;
 	}
 	cut.switched_on |= machines;
 }
@@ -149,10 +150,40 @@ static bool has_two_node_member(struct sim *sim)
 	return false;
 }
 
-/* A missing witness may have to be fenced, which only an administrator can do. */
+static bool witness_is_missing(struct sim *sim)
+{
+	return sim->witnesses & ~machines_to_resume(sim);
+}
+
+/*
+ * A missing witness needs an administrator unless the surviving members can rule out that its node
+ * has become a writer (safety.rst, P11). A new cluster never can.
+ */
+static bool survivors_can_excuse_witness(struct sim *sim)
+{
+	const struct cman_nodelist *list = newest_running_nodelist(sim);
+	u64 survivors = 0, view = 0;
+	u32 i, k;
+
+	cman_for_each(i, machines_to_resume(sim)) {
+		const struct sim_inc *inc = cut.members[i];
+
+		if (!inc || !inc->up || !inc->core->has_state)
+			continue;
+		for (k = 0; k < inc->core->nr_fences; k++)
+			if (!inc->core->fences[k].fenced &&
+			    (sim->witnesses & BIT_ULL(inc->core->fences[k].nodeid - 1)))
+				return false;
+		survivors |= BIT_ULL(i);
+		view |= inc->acceptors;
+	}
+	return survivors && (sim_is_majority(sim, list, survivors | ~view) ||
+			     sim_is_majority(sim, list, survivors | (view & sim->witnesses)));
+}
+
 static bool can_resume_unattended(struct sim *sim)
 {
-	if (!cut.switched_on || (sim->witnesses & ~machines_to_resume(sim)))
+	if (!cut.switched_on || (witness_is_missing(sim) && !survivors_can_excuse_witness(sim)))
 		return false;
 	return has_two_node_member(sim) ||
 	       sim_is_majority(sim, newest_running_nodelist(sim), machines_to_resume(sim));
@@ -165,7 +196,7 @@ static bool has_resumed(struct sim *sim)
 	cman_for_each(i, machines_to_resume(sim)) {
 		const struct sim_inc *inc = sim_current_incarnation(sim, i);
 
-		if (!sim_is_in_service(sim, inc) || !inc->sm->quorate.is_quorate ||
+		if (!sim_is_in_service(inc) || !inc->sm->quorate.is_quorate ||
 		    (inc->sm->members & ~cut.switched_on))
 			return false;
 	}
@@ -203,7 +234,7 @@ static void start_round(struct sim *sim, u64 off, u64 on)
 		  (unsigned long long)off, (unsigned long long)on);
 	cut.witness_restarted = false;
 	cman_for_each(i, sim->witnesses & off & on)
-		cut.witness_restarted = sim_is_in_service(sim, sim_current_incarnation(sim, i));
+		cut.witness_restarted = sim_is_in_service(sim_current_incarnation(sim, i));
 	switch_off(sim, off);
 	for (i = 0; i < sim->n; i++) {
 		struct sim_inc *inc = sim_current_incarnation(sim, i);
@@ -289,6 +320,7 @@ static void finish_round_if_settled(struct sim *sim)
 			start_next_round(sim);
 	} else if (has_resumed(sim)) {
 		model_cover("majority resumed", 1);
+		model_cover("resumed without the witness", witness_is_missing(sim));
 		model_cover("resumed with a restarted witness", cut.witness_restarted);
 		model_cover("one of two nodes continued during a change",
 			    hweight64(cut.switched_on) == 1 && has_two_node_member(sim) &&

@@ -54,6 +54,7 @@ enum sim_type {
 	SIM_ADMIN,		/* see reconfig.c */
 	SIM_STORE,		/* a nodelist reaches the node's disk */
 	SIM_POWER_CUT,		/* see power_cut.c */
+	SIM_LOST_WITNESS,	/* see lost_witness.c */
 };
 
 struct sim_event {
@@ -164,6 +165,9 @@ struct sim_inc {
 	bool fenced;
 	bool dropped;		/* a reboot discarded the queued writes */
 	bool leaving;
+	bool witness;
+	bool excused;		/* a witness that a proposal has listed as ended */
+	bool unmounted;		/* has no listeners */
 	const struct sim_view *departed;	/* the view that removed this incarnation */
 	u64 paused_until;
 	u64 stalled_until;	/* until then, only timers and packets are processed */
@@ -193,6 +197,7 @@ struct sim_inc {
 	/* Derived by paxos_check.c from the node's actions. */
 	u64 view;			/* digest of the current view, or 0 */
 	u64 acceptors;			/* mask of the members of the current view */
+	u64 acceptor_incs[SIM_NODES];	/* their incarnations */
 	u64 announced_slot;		/* slot of the last DECIDE sent */
 	u64 nr_reported;		/* views and messages passed to the core */
 	u64 query_reported[SIM_NODES];	/* @nr_reported at each node's admission query */
@@ -231,7 +236,9 @@ struct sim {
 	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
 	bool power_cuts;	/* --power-cuts; implies @reconfig */
 	bool witness;		/* --witness */
-	u64 witnesses;		/* the machines that have no listeners */
+	bool lost_witness;	/* --lost-witness */
+	u64 witnesses;		/* the machines that start as witnesses */
+	u64 unmounted;		/* the machines that start without listeners */
 	u64 slow_disks;		/* machines that take seconds to store a nodelist */
 	struct cman_nodelist newest;	/* the newest nodelist on any disk */
 	u64 majority_stored;	/* 1 + newest nodelist version that a majority has stored */
@@ -376,7 +383,7 @@ void sim_inject_next_fault(struct sim *sim);
 void sim_stop_faults(struct sim *sim);
 void sim_cut_links(struct sim *sim, u64 from, u64 to);
 void sim_restore_links(struct sim *sim);
-bool sim_is_in_service(const struct sim *sim, const struct sim_inc *inc);
+bool sim_is_in_service(const struct sim_inc *inc);
 void sim_trace_cluster_state(struct sim *sim);
 bool sim_poll_convergence(struct sim *sim);
 
@@ -407,6 +414,10 @@ bool sim_may_form_cluster(const struct sim *sim, const struct sim_inc *inc);
 bool sim_is_switch_restart_seed(const struct sim *sim);
 void sim_switch_restart_setup(struct sim *sim);
 void sim_switch_set_ports(struct sim *sim, u64 ports);
+
+/* lost_witness.c */
+void sim_lost_witness_setup(struct sim *sim);
+void sim_lost_witness_step(struct sim *sim);
 
 /* power_cut.c */
 void sim_power_cut_setup(struct sim *sim);
