@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""GFS2 on a SAN, fenced by Debian's fence_scsi and fence_mpath."""
+"""GFS2 on a SAN, fenced by Debian's fence_scsi."""
 
 import pathlib
 import re
@@ -38,14 +38,6 @@ FENCE_TEST = 'vcsctl fence test lab 3 --yes'
 CREATE_MULTIPATH = f'''dmsetup create --noudevsync --uuid mpath-disk disk --table \\
     "0 {san.DISK_MIB << 11} multipath 0 0 1 1 round-robin 0 2 1 /dev/sda 1 /dev/sdb 1" &&
     ln -sf dm-0 /dev/shared'''
-# Stands in for the program that fence_mpath unfences with, which needs multipathd.
-MPATHPERSIST = '''#!/bin/sh
-case $2 in
---register) exec sg_persist -n -o -I -S ${3#*=} /dev/sda ;;
---reserve) exec sg_persist -n -o -R -T 5 -K ${4#*=} /dev/sda ;;
-*) exec sg_persist -n $1 $2 /dev/sda ;;
-esac
-'''
 
 
 def add_fence_scsi(archive):
@@ -56,8 +48,7 @@ def add_fence_scsi(archive):
         archive.copy_tree(path.relative_to(root), path)
     for path in root.glob('usr/lib/python3*/**/*.so'):
         archive.add_program(path, path.relative_to(root), root)
-    for name in 'fence_scsi', 'fence_mpath':
-        archive.copy(f'usr/sbin/{name}', root / 'usr/sbin' / name)
+    archive.copy('usr/sbin/fence_scsi', root / 'usr/sbin/fence_scsi')
 
 
 def add_fence_scsi_of_debian_13(archive):
@@ -186,6 +177,11 @@ def test_fence_scsi_of_debian_13_on_multipath_removes_only_the_victims_key(lab):
 
     for node in cluster:
         node.host.put('/etc/vcs/fence.conf', conf, 0o600)
+    # This is the reply to "getprkey" if multipath.conf has a reservation_key.
+    lab.hosts[1].put('/sbin/multipathd', '#!/bin/sh\necho 0xa1\n', 0o755)
+    cluster[1].vcsctl_must_fail(f'cluster join lab {cluster[1].join_arguments()}',
+                                'remove "reservation_key"')
+    lab.hosts[1].put('/sbin/multipathd', '#!/bin/sh\necho none\n', 0o755)
     unfence(cluster, 3, 2, 1)
     assert sorted(target.keys()) == [0xa1, 0xa1, 0xa2, 0xa2, 0xa3, 0xa3]
     filesystem = mount_gfs2(cluster)
@@ -204,13 +200,10 @@ def test_fence_scsi_of_debian_13_on_multipath_removes_only_the_victims_key(lab):
 
 @pytest.mark.lab(software=[add_fence_scsi], providers=['cman'])
 def test_missing_key_is_no_fence_after_the_array_has_lost_all_keys(lab):
-    """fence_mpath itself reports "Already OFF", although every host can write."""
+    """The agent itself reports "Already OFF", although every host can write."""
     target, first = san.San(lab, san.PATHS[:1]), lab.hosts[1]
     target.connect()
-    for nodeid in target.nodeids:
-        lab.hosts[nodeid].put('/usr/sbin/mpathpersist', MPATHPERSIST, 0o755)
-    cluster = start_cluster(lab, FENCE_CONF.replace('fence_scsi', 'fence_mpath').replace(
-        'aptpl = 1', 'mpathpersist_path = /usr/sbin/mpathpersist'))
+    cluster = start_cluster(lab, FENCE_CONF)
     unfence(cluster, 1, 2, 3)
     mount_gfs2(cluster)
     first.run('exec sg_persist -n -o -C -K a1 /dev/sda')

@@ -30,7 +30,7 @@ static const struct exception {
 	const char *agent;	/* a shell pattern */
 	const char *refusal;
 	const char *option;	/* if set, @refusal applies only with this boolean option */
-	bool is_heuristic, needs_crash, uses_keys, needs_aptpl;
+	bool is_heuristic, needs_crash, uses_keys;
 	bool takes_plug;	/* although the agent has the option port_as_ip */
 	bool plug_is_optional;
 	bool runs_virsh, off_is_ambiguous;
@@ -48,8 +48,9 @@ static const struct exception {
 	  .refusal = "cannot stop a hung node with graceful: delete that option" },
 	{ "fence_heuristics_*", .is_heuristic = true },
 	{ "fence_kdump", .needs_crash = true },
-	{ "fence_scsi", .uses_keys = true, .needs_aptpl = true },
-	{ "fence_mpath", .uses_keys = true },
+	{ "fence_scsi", .uses_keys = true },
+	{ "fence_mpath", .refusal =
+	  "relies on multipathd, which can undo a fence: use fence_scsi on the same disks" },
 	{ "fence_powerman", .takes_plug = true },
 	{ "fence_vmware", .takes_plug = true },
 	{ "fence_drac5", .plug_is_optional = true },
@@ -304,11 +305,10 @@ static void check_guest_names(struct fence_device *device)
 	}
 }
 
-/* Returns the node's reservation key, or 0. fence_mpath also accepts it as the plug. */
-static uint64_t parse_key(const struct device *conf, bool plug_is_key)
+/* Returns the node's reservation key, or 0. */
+static uint64_t parse_key(const struct device *conf)
 {
-	const char *text = device_get_option(conf, "key") ?:
-			   plug_is_key && conf->has_plug ? conf->plug : "";
+	const char *text = device_get_option(conf, "key") ?: "";
 	size_t digits;
 
 	if (!strncasecmp(text, "0x", 2))
@@ -317,18 +317,17 @@ static uint64_t parse_key(const struct device *conf, bool plug_is_key)
 	return text[digits] || digits > 16 ? 0 : strtoull(text, NULL, 16);
 }
 
-/* The agents compare keys as text, and would report 0xA1 as off while a1 is registered. */
-static void check_keys(struct fence_device *device, const struct device *conf,
-		       const struct exception *exception)
+/* The agent compares keys as text, and would report 0xA1 as off while a1 is registered. */
+static void check_keys(struct fence_device *device, const struct device *conf)
 {
 	struct device *input = &device->input;
 
-	input->key = parse_key(conf, !exception->needs_aptpl);
+	input->key = parse_key(conf);
 	if (!input->key)
 		refuse(device, "needs option.key for each node, with 1 to 16 hexadecimal digits");
 	if (!device_get_option(input, "devices"))
 		refuse(device, "needs option.devices, the list of the shared disks");
-	if (exception->needs_aptpl && !device_get_option(input, "aptpl"))
+	if (!device_get_option(input, "aptpl"))
 		refuse(device,
 		       "needs option.aptpl = 1, or the array forgets the keys when it loses power");
 	snprintf(device->key, sizeof(device->key), "%" PRIx64, input->key);
@@ -369,7 +368,7 @@ void fence_device_init(struct fence_device *device, const struct device *conf,
 	if (!conf->has_timeout)
 		device->input.timeout = default_timeout(device);
 	if (device->uses_keys)
-		check_keys(device, conf, exception);
+		check_keys(device, conf);
 	else
 		choose_plugs(device, conf, exception);
 	if (exception->runs_virsh) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Preempts the reservation key of a node that fence_scsi or fence_mpath has registered.
+ * Preempts the reservation key of a node that fence_scsi has registered.
  *
- * The agents take a missing key for a fence, even if the array has lost its reservation and lets
- * every host write. fence_scsi also registers the caller's key again first: a fenced node thereby
- * unfences itself, and since version 4.13 a healthy one has no key for a moment.
+ * The agent takes a missing key for a fence, even if the array has lost its reservation and lets
+ * every host write. It also registers the caller's key again first: a fenced node thereby unfences
+ * itself, and since version 4.13 a healthy one has no key for a moment.
  */
 #include <endian.h>
 #include <errno.h>
@@ -19,6 +19,7 @@
 #include "disk_paths.h"
 #include "fence_keys.h"
 #include "file.h"
+#include "multipathd.h"
 #include "scsi_pr.h"
 
 #define PATHS_MAX	256
@@ -229,6 +230,22 @@ static bool preempt_on_disks(const struct disks *disks, struct disks *done, cons
 	return true;
 }
 
+/* Runs before this node registers, and never during a fence, which must not wait for multipathd. */
+static bool multipathd_leaves_keys_alone(const struct disks *disks, const char *name)
+{
+	for (size_t i = 0; i < disks->nr; i++) {
+		const char *disk = disks->names[i];
+
+		if (!strncmp(disk, "dm-", 3) && (!i || strcmp(disk, disks->names[i - 1])) &&
+		    multipathd_get_key(disk) == MULTIPATHD_KEY_SET) {
+			dprintf(2, "%s: multipathd could undo a fence: %s\n", name,
+				MULTIPATHD_KEY_REMEDY);
+			return false;
+		}
+	}
+	return true;
+}
+
 static int visit_disks(const struct device *device, bool preempt)
 {
 	char *names = strdupa(device_get_option(device, "devices")), *rest;
@@ -239,7 +256,8 @@ static int visit_disks(const struct device *device, bool preempt)
 	for (char *name = strtok_r(names, ", \t", &rest); name;
 	     name = strtok_r(NULL, ", \t", &rest)) {
 		if (!find_paths(&disks, name, device->trust_lio == 1) ||
-		    (preempt && !preempt_on_disks(&disks, &done, name, device)))
+		    !(preempt ? preempt_on_disks(&disks, &done, name, device) :
+				multipathd_leaves_keys_alone(&disks, name)))
 			return 1;
 		status = 0;
 	}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The part of fence_scsi and fence_mpath that VCS performs itself. The functions block, and so run
- * in place of an agent: they print their errors, and return an exit status.
+ * The part of fence_scsi that VCS performs itself. The functions block, and so run in place of an
+ * agent: they print their errors, and return an exit status.
  */
 #ifndef LIB_FENCE_KEYS_H
 #define LIB_FENCE_KEYS_H

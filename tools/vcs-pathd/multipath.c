@@ -11,55 +11,21 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <libgen.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/log.h"
+#include "lib/multipathd.h"
 #include "lib/record_dirs.h"
 #include "multipath.h"
 
-#define MULTIPATHD	"/sbin/multipathd"
 #define HELD_DIR	RUN_DIR "/held-paths"
-#define LINE_SIZE	128
-
-/*
- * Run "multipathd ARGUMENTS", and find the last line of the reply that starts with @prefix after
- * any indentation. If there is such a line, copy the word after @prefix to @rest and return true.
- */
-__attribute__((format(printf, 3, 4)))
-static bool multipathd_command(const char *prefix, char rest[LINE_SIZE], const char *format, ...)
-{
-	char arguments[LINE_SIZE], command[2 * LINE_SIZE], line[LINE_SIZE];
-	size_t len = strlen(prefix);
-	bool found = false;
-	va_list ap;
-	FILE *reply;
-
-	va_start(ap, format);
-	vsnprintf(arguments, sizeof(arguments), format, ap);
-	va_end(ap);
-	snprintf(command, sizeof(command), "exec " MULTIPATHD " %s 2>/dev/null", arguments);
-	reply = popen(command, "re");
-	if (!reply)
-		return false;
-	while (fgets(line, sizeof(line), reply)) {
-		const char *text = line + strspn(line, "\t");
-
-		if (strncmp(text, prefix, len))
-			continue;
-		found = true;
-		text += len;
-		snprintf(rest, LINE_SIZE, "%.*s", (int)strcspn(text, " \"\n"), text);
-	}
-	return !pclose(reply) && found;
-}
 
 const char *multipath_check_settings(const char *map)
 {
-	char prefix[PATH_NAME_SIZE + 1], value[LINE_SIZE];
+	char prefix[PATH_NAME_SIZE + 1], value[MULTIPATHD_LINE];
 
 	snprintf(prefix, sizeof(prefix), "%s:", map);
 	if (!multipathd_command(prefix, value, "show maps raw format %%d:%%Q"))
@@ -67,15 +33,12 @@ const char *multipath_check_settings(const char *map)
 	/* Without queueing, an array stall would fail I/O and make GFS2 panic on all nodes. */
 	if (strcmp(value, "on"))
 		return "set \"no_path_retry queue\" in /etc/multipath.conf";
-	/*
-	 * With a reservation_key, multipathd would register that key on each path that comes back,
-	 * even after this node has been fenced.
-	 */
-	if (!multipathd_command("", value, "getprkey map %s", map) || !strcmp(value, "fail") ||
-	    !strcmp(value, "timeout"))
+	enum multipathd_key key = multipathd_get_key(map);
+
+	if (key == MULTIPATHD_KEY_UNKNOWN)
 		return "multipathd does not answer \"getprkey\"; see journalctl -u multipathd";
-	if (strcmp(value, "none"))
-		return "remove \"reservation_key\" from /etc/multipath.conf";
+	if (key == MULTIPATHD_KEY_SET)
+		return MULTIPATHD_KEY_REMEDY;
 	/*
 	 * flush_on_last_del would disable queueing once this daemon has removed all paths. Use the
 	 * last value in the output, because later sections take precedence.
@@ -117,7 +80,7 @@ bool multipath_path_is_excluded(const struct path *path)
 
 bool multipath_exclude_path(const struct path *path)
 {
-	char prefix[PATH_NAME_SIZE + 1], rest[LINE_SIZE], map[PATH_NAME_SIZE];
+	char prefix[PATH_NAME_SIZE + 1], rest[MULTIPATHD_LINE], map[PATH_NAME_SIZE];
 
 	/*
 	 * Remove the path from multipathd even if it is not in any map. Otherwise, multipathd would
@@ -144,7 +107,7 @@ bool multipath_exclude_path(const struct path *path)
  */
 static bool add_to_multipath(const struct path *path)
 {
-	char reply[LINE_SIZE] = "";
+	char reply[MULTIPATHD_LINE] = "";
 
 	if (access(MULTIPATHD, F_OK))
 		return true;

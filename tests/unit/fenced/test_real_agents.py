@@ -254,6 +254,7 @@ def test_option_of_another_agent_is_not_inherited(devices):
     ('openstack', '', '', 'needs a plug'),
     ('openstack', 'option.uuid = 1', 'plug = 3', 'ignores the plug'),
     ('ipmilan', 'option.ip = 192.0.2.101', 'option.login_timeout = 10', 'one host for all nodes'),
+    ('mpath', 'type = storage', 'option.key = a3', 'multipathd, which can undo a fence'),
     ('crosslink', '', 'plug = node3\noption.crosscableip = 192.0.2.77', 'does not answer a ping'),
 ])
 def test_device_needs_to_identify_and_stop_its_node(devices, agent, shared, own, message):
