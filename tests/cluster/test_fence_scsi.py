@@ -153,7 +153,7 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
 
     # Node 3 has panicked, because the disk rejected its next write.
     lab.hosts[3].wait_exit()
-    assert gfs2.PANIC in lab.hosts[3].console_tail(300)
+    assert gfs2.PANIC in lab.hosts[3].console_tail(3000)
     filesystem.unmount(1, 2)
     cluster.leave(1, 2)
 

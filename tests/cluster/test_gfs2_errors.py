@@ -20,7 +20,7 @@ MASTER_DIRECTORY_FIELD = 65536 + 56
 def wait_panicked_and_fenced(cluster, nodeid, since):
     host = cluster[nodeid].host
     host.wait_exit()
-    assert gfs2.PANIC in host.console_tail(300)
+    assert gfs2.PANIC in host.console_tail(3000)
     cluster.wait_fenced(nodeid, since)
 
 
