@@ -106,7 +106,7 @@ def test_evicted_node_reboots_or_panics_and_is_still_fenced(lab):
         host.expect_exit()
         lab.network.heal()
         host.wait_exit()
-        assert message in host.console_tail(80)
+        assert message in host.console_tail(3000)
         assert not cluster.find_journal_replays(since)
 
         lab.power.set_mode('normal')

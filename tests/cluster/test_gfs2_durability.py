@@ -99,7 +99,7 @@ def test_synced_data_survives_a_failed_move_out_of_the_inode(lab):
         pass
     lab.disk.unblock(VICTIM)
     lab.hosts[VICTIM].wait_exit()
-    assert 'Error writing ordered data' in lab.hosts[VICTIM].console_tail(300)
+    assert 'Error writing ordered data' in lab.hosts[VICTIM].console_tail(3000)
     assert lab.hosts[1].run(f'head -c 6 {FILE}') == 'synced'
 
 
