@@ -16,7 +16,13 @@ from stack import gfs2
 from stack.cluster import Cluster
 from support import TOP
 
-pytestmark = [pytest.mark.release, pytest.mark.lab(**gfs2.NEEDS, portable=False)]
+
+def add_baseline_libraries(archive):
+    archive.add_program(baseline.tree() / 'build/tools/vcsctl', 'usr/lib/lab/baseline-vcsctl')
+
+
+pytestmark = [pytest.mark.release, pytest.mark.lab(**gfs2.NEEDS, portable=False),
+              pytest.mark.lab(software=[add_baseline_libraries])]
 
 
 def install_tools(node, tree):

@@ -214,6 +214,9 @@ def test_storage_nodes_resume_while_the_witness_stays_down(lab, failure):
 
     if failure == 'partitioned':
         lab.network.heal()
+        # systemd restarts the unit of an evicted node.
+        lab.wait_for('no longer a member', WITNESS, 'unit', since)
+        configuration.start_unit(lab.hosts[WITNESS])
     else:
         boot_and_start_unit(cluster, WITNESS)
     configuration.wait_members(lab.hosts[1], lab.nodeids)
