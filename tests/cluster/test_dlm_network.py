@@ -146,7 +146,7 @@ def test_users_guests_and_non_members_cannot_reach_the_dlm_port(lab):
     assert 'refused' in host.try_run(f'ip netns exec guest {connect}')[1]
     host.run(MASQUERADE)
     host.run('ip netns exec guest ping -c 1 -w 5 10.77.0.1')
-    assert host.try_run(f'ip netns exec guest {connect}')[0]
+    assert host.try_run(f'ip netns exec guest {connect}')[0], 'a guest has reached the DLM'
 
     filesystem.mount(2, 3)
     filesystem.write_on_all()

@@ -125,8 +125,9 @@ def run_test(bug, tree, *options):
     env['CASE'] = bug.case
     if not in_cluster:
         env['PYTEST_DISABLE_PLUGIN_AUTOLOAD'] = '1'
-    # With --tier=check, a test that "make check" does not run is deselected.
-    with subprocess.Popen([tree / 'tests/run', '--tier=check', *options, bug.test], env=env,
+    # Deselect a test that CI does not run for every commit.
+    tier = ['--tier=check'] if in_cluster else ['-m', 'not release']
+    with subprocess.Popen([tree / 'tests/run', *tier, *options, bug.test], env=env,
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, errors='replace',
                           start_new_session=True) as process:
