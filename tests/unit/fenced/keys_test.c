@@ -74,7 +74,8 @@ static bool fences(struct disk state)
 {
 	static char text[] =
 		"[default]\nagent=/sbin/fence_scsi\ntype=storage\n[node 1]\noption.key=a1\n"
-		"[node 2]\noption.key=0xA2\n[node 3]\noption.key=a4\n[node alpha/3]\noption.key=a3\n";
+		"[node 2]\noption.key=0xA2\n[node 3]\noption.key=a4\n"
+		"[node alpha/3]\noption.key=a3\n";
 	FILE *file = fmemopen(text, strlen(text), "r");
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_parse(file, "fence.conf", error);
