@@ -85,14 +85,14 @@ def add_mount_programs(archive):
     archive.copy('usr/share/vcs/unmount-gfs2', support.TOP / 'packaging/systemd/unmount-gfs2')
 
 
-# Like vcs-guestd, this service is ordered only after remote-fs.target, and is slow to stop.
+# Like vcs-guestd, this service is ordered only after remote-fs.target, and is slow to stop. It
+# avoids WorkingDirectory=, from which systemd would derive an ordering after the mount.
 SLOW_SERVICE = f'''\
 [Unit]
 After=remote-fs.target vcs-dlmd@lab.service
 [Service]
-WorkingDirectory={gfs2.MOUNT_POINT}
-ExecStart=/bin/sleep 1000
-ExecStop=/bin/sh -c 'sleep 60; echo stopped >result'
+ExecStart=/bin/sh -c 'cd {gfs2.MOUNT_POINT} && exec sleep 1000'
+ExecStop=/bin/sh -c 'sleep 60; echo stopped >/proc/$$MAINPID/cwd/result'
 '''
 # This service has no file open, but needs the filesystem when it stops.
 IDLE_SERVICE = f'''\
@@ -159,7 +159,7 @@ def test_shutdown_unmounts_gfs2_and_leaves(lab, case):
         run_in_namespace(f'systemctl daemon-reload; systemctl start mnt-gfs2.{unit}')
     else:
         run_in_namespace(f'mount -t gfs2 /disk {gfs2.MOUNT_POINT}')
-    run_in_namespace('systemctl start remote-fs.target user')
+    run_in_namespace(f'cd {gfs2.MOUNT_POINT}; cd /; systemctl start remote-fs.target user')
     # Outside a shutdown, the unit must leave the filesystem alone.
     run_in_namespace('systemctl try-restart vcs-unmount')
     gfs2.wait_reported(cluster[1], 'listener list', 'dlm:gfs .*running .*2$')
@@ -167,7 +167,7 @@ def test_shutdown_unmounts_gfs2_and_leaves(lab, case):
     since = lab.cursor()
     run_in_namespace('systemctl poweroff || true')
     init.wait(600)
-    assert lab.events.find('member-left, node 2', 1, 'kernel', since), 'node 2 has not left'
+    lab.wait_for('member-left, node 2', 1, 'kernel', since, timeout=1)
     assert first.read(f'{gfs2.MOUNT_POINT}/result') == 'stopped'
 
 
