@@ -92,8 +92,9 @@ def run_fence_tests(lab, cluster, filesystem):
     """Verify that "vcsctl fence test" detects each wrong key, and passes with the right keys."""
     host = lab.hosts[1]
 
-    def expect_failure(message, key='a3'):
-        host.put('/etc/vcs/fence.conf', FENCE_CONF.replace('a2', 'a8').replace('a3', key), 0o600)
+    def expect_failure(message, key='a3', more=''):
+        host.put('/etc/vcs/fence.conf', FENCE_CONF.replace('a2', 'a8').replace('a3', key) + more,
+                 0o600)
         status, output = host.try_run(FENCE_TEST, 300)
         assert status == 1 and re.search(message, output), output
         host.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
@@ -112,6 +113,9 @@ def run_fence_tests(lab, cluster, filesystem):
         node.host.start(configuration.SSHD)
     filesystem.unmount(2)
     expect_failure('may be using 0xa[23], which is not in fence.conf', key='a9')
+    # If the file gives the real keys to other nodes, only a write reveals the mistake.
+    expect_failure('FAILED: node ?3 can still write to 1 of 1 disks', key='a9',
+                   more='[node 8]\noption.key = a2\n[node 9]\noption.key = a3\n')
     lab.hosts[3].run(f'! grep {gfs2.MOUNT_POINT} /proc/mounts')
     expect_failure('FAILED: node ?2 lost write access', key='a2')
     assert 'cannot write to all disks' in cluster[1].vcsctl('fence test lab 2 --yes')[1]

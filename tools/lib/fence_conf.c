@@ -195,9 +195,10 @@ static void mark_shared_options(struct device *device, const struct section *sec
 		device->options[i].shared = shared && device->options[i].inherited;
 }
 
-static struct target *build_marked_target(const struct config *config,
-					  const struct section *section, uint32_t nodeid)
+struct target *config_resolve_node(const struct config *config, const char *cluster,
+				   uint32_t nodeid)
 {
+	const struct section *section = find_section_for_node(config, cluster, nodeid);
 	struct build_error error;
 	struct target *target = target_build(config, section, nodeid, &error);
 
@@ -219,7 +220,7 @@ struct target *config_build_target(const struct config *config, const char *clus
 				   uint32_t nodeid)
 {
 	const struct section *section = find_section_for_node(config, cluster, nodeid);
-	struct target *target = build_marked_target(config, section, nodeid);
+	struct target *target = config_resolve_node(config, cluster, nodeid);
 
 	for (size_t i = 0; target && section->nodeid && i < config->nr_nodes; i++) {
 		const struct section *node = &config->nodes[i];
@@ -227,7 +228,7 @@ struct target *config_build_target(const struct config *config, const char *clus
 
 		if (node == section || node != find_section_for_node(config, cluster, node->nodeid))
 			continue;
-		other = build_marked_target(config, node, node->nodeid);
+		other = config_resolve_node(config, cluster, node->nodeid);
 		if (other && targets_switch_same_machine(target, other))
 			target->duplicate_nodeid = node->nodeid;
 		target_free(other);

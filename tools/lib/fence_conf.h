@@ -141,6 +141,9 @@ bool fence_conf_changed_since_version(json_t *user_data, int64_t stored_version)
  */
 struct target *config_build_target(const struct config *config, const char *cluster,
 				   uint32_t nodeid);
+/* The same, but without the search for a duplicate_nodeid, which resolves every other node. */
+struct target *config_resolve_node(const struct config *config, const char *cluster,
+				   uint32_t nodeid);
 void target_free(struct target *target);
 
 /*

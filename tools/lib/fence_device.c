@@ -422,7 +422,7 @@ static void find_known_keys(struct target *target, const struct config *config, 
 	for (size_t i = 0; i < target->nr_devices; i++)
 		target->devices[i].known_keys = keys;
 	for (size_t i = 0; i < config->nr_nodes; i++) {
-		struct target *node = config_build_target(config, cluster, config->nodes[i].nodeid);
+		struct target *node = config_resolve_node(config, cluster, config->nodes[i].nodeid);
 
 		for (size_t j = 0; node && j < node->nr_devices; j++) {
 			fence_device_init(&device, &node->devices[j], NULL);
@@ -436,7 +436,7 @@ static void find_known_keys(struct target *target, const struct config *config, 
 void target_find_own_keys(struct target *target, const struct config *config, const char *cluster,
 			  uint32_t self)
 {
-	struct target *own = target && self ? config_build_target(config, cluster, self) : NULL;
+	struct target *own = target && self ? config_resolve_node(config, cluster, self) : NULL;
 	struct fence_device device;
 
 	for (size_t i = 0; own && i < own->nr_devices; i++) {
