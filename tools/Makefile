@@ -30,8 +30,12 @@ has_corosync := $(call if_installed,libcpg libquorum libcmap libcfg)
 has_libvirt := $(call if_installed,libvirt libxml-2.0)
 packages := libnl-3.0 libnl-genl-3.0 jansson expat libsystemd mount zlib \
 	$(has_corosync) $(has_libvirt)
-# gnu2x selects C23. Unlike gnu23, that spelling also works with GCC 12 of Debian 12.
-flags := -std=gnu2x -Wall -Wextra -Wmissing-prototypes -Werror -D_GNU_SOURCE -MMD -MP \
+cc_major := $(firstword $(subst ., ,$(shell $(CC) -dumpversion)))
+ifneq ($(shell [ 0$(cc_major) -ge 16 ] && echo ok),ok)
+$(error The tools need GCC 16 or later, but "$(CC)" is $(if $(cc_major),version $(cc_major),missing); \
+	install it, and put it first in PATH or set CC)
+endif
+flags := -std=gnu23 -Wall -Wextra -Wmissing-prototypes -Werror -D_GNU_SOURCE -MMD -MP \
 	-I$(out)/include -I$(here) $(shell $(PKG_CONFIG) --cflags $(packages))
 ldlibs := -pthread -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(packages))
 endif

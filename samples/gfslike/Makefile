@@ -11,7 +11,7 @@ all: $(O)/mkfs.minigfs
 
 $(O)/mkfs.minigfs: $(here)mkfs.c $(here)minigfs_format.h $(here)Makefile | $(O)
 	@echo '  CC      $(patsubst $(top)/%,%,$(abspath $@))'
-	@$(CC) -std=gnu2x $(CFLAGS) $(LDFLAGS) -o $@ $< -lz
+	@$(CC) -std=gnu23 $(CFLAGS) $(LDFLAGS) -o $@ $< -lz
 
 $(O):
 	mkdir -p $@

@@ -9,7 +9,7 @@ out := $(top)/build/cluster
 tools := $(top)/build/tools
 cman := $(top)/cman_plugin/proto
 
-CFLAGS := -std=gnu2x -O2 -Wall -Wextra -Werror -pthread
+CFLAGS := -std=gnu23 -O2 -Wall -Wextra -Werror -pthread
 libvcs_flags := -D_GNU_SOURCE -I$(tools)/include $(shell pkg-config --cflags libnl-genl-3.0)
 libvcs_libs := $(shell pkg-config --libs libnl-genl-3.0)
 

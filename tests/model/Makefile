@@ -22,7 +22,7 @@ cflags := -std=gnu11 -g1 -fno-omit-frame-pointer -Wall -D_GNU_SOURCE -U_FORTIFY_
 kernel_flags := -Wno-pointer-sign -Wno-address -Wno-unused-value -Wno-nonnull \
 	-D__KERNEL__ -I$(here)/kernel -I$(out)/include -I$(top)/include -I$(top)/include/uapi \
 	-I$(top)/vcs -I$(top)
-user_flags := -std=gnu2x -Wextra -Wno-unused-parameter -DGUESTS_MAX=64 -I$(top)/include/uapi \
+user_flags := -std=gnu23 -Wextra -Wno-unused-parameter -DGUESTS_MAX=64 -I$(top)/include/uapi \
 	-I$(top)/include -I$(top)/tools/libvcs -I$(top)/tools -I$(here) \
 	-include $(here)/cluster/libvcs_names.h
 

@@ -77,7 +77,7 @@ def model_compiler_flags():
 
 def test_userspace_has_no_clang_warnings(tree=TOP):
     """Also check cman's protocol code, which the simulator compiles for user space."""
-    default = ['-std=gnu2x', '-D_GNU_SOURCE=', *(f'-I{path}' for path in INCLUDES),
+    default = ['-std=gnu23', '-D_GNU_SOURCE=', *(f'-I{path}' for path in INCLUDES),
                *support.run('pkg-config', '--cflags', *LIBRARIES).split()]
     special = model_compiler_flags()
     for flags in special.values():
@@ -89,7 +89,7 @@ def test_userspace_has_no_clang_warnings(tree=TOP):
     for name in tracked_files(tree, 'tests/unit/*.c'):
         special[name] = ['-Itests/unit', '-Wno-unused-parameter', *default]
     assert_no_findings(run_checkers(tree, *(
-        ['clang', '-std=gnu11', '-O1', '-Wall', '-Wextra', '-fsyntax-only', name,
+        ['clang-22', '-std=gnu11', '-O1', '-Wall', '-Wextra', '-fsyntax-only', name,
          *special.get(name, [f'-I{os.path.dirname(name)}/..', *default])]
         # The programs in tests/stored are compiled against earlier releases.
         for name in tracked_files(tree, '*.c', ':!tests/stored')
@@ -117,19 +117,3 @@ def test_modules_and_tools_build_for_arm64():
     for path in (modules / 'vcs/vcs.ko', modules / 'reserve_plugin/vcs_reserve.ko',
                  tools / 'vcsctl', tools / 'vcs-corosyncd', tools / 'vcs-guestd'):
         assert 'AArch64' in support.run('readelf', '-h', path)
-
-
-def test_libc_compat_covers_new_glibc_functions():
-    """libc_compat.c replaces exactly those imported functions that need glibc 2.36 or later.
-
-    No Debian release has glibc 2.35, so the tools cannot simply be built against that version.
-    """
-    support.make('tools')
-    tools = support.BUILD / 'tools'
-    symbols = support.run('nm', '-D', '--undefined-only', tools / 'lib/libvcs.so',
-                          *tools.glob('vcs*'))
-    new = set(re.findall(r'(\w+)@GLIBC_2\.(?:3[6-9]|[4-9]\d)$', symbols, re.MULTILINE))
-    replaced = re.findall(r'^\w+ (\w+)\(', (TOP / 'tools/lib/libc_compat.c').read_text(),
-                          re.MULTILINE)
-    # Ignore the __isoc23_ symbols, to which newer headers redirect some old functions.
-    assert {name for name in new if not name.startswith('__isoc23_')} == set(replaced)

@@ -63,7 +63,7 @@ def test_program_runs_with_the_installed_library(shell, root):
 
 def test_header_is_valid_cxx(shell, root):
     shell('echo "#include <libvcs.h>" | '
-          f'clang -x c++ -fsyntax-only -Wall -Werror -I{root}/usr/include/vcs -')
+          f'clang-22 -x c++ -fsyntax-only -Wall -Werror -I{root}/usr/include/vcs -')
 
 
 def test_uninstall_leaves_only_the_configuration_directory(shell, root):

@@ -12,10 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "libc_compat.h"
 #include "subreaper.h"
 
 /* Returns the parent PID of @pid, or 0 if the process does not exist. */

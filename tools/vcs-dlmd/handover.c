@@ -9,10 +9,10 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/libc_compat.h"
 #include "lib/log.h"
 #include "handover.h"
 

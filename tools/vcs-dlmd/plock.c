@@ -4,7 +4,6 @@
 #include <search.h>
 #include <stdlib.h>
 #include <sys/queue.h>
-#include "lib/libc_compat.h"
 #include "plock.h"
 
 /*

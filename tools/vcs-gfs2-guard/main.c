@@ -11,16 +11,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/file.h"
 #include "lib/fs_claim.h"
 #include "lib/gfs2_disk.h"
-#include "lib/libc_compat.h"
 #include "programs.h"
 
 #define REAL_PROGRAM	"/usr/sbin/%s.distrib"

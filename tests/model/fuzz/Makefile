@@ -5,7 +5,7 @@
 top := ../../..
 out := $(top)/build/fuzz
 proto := $(top)/cman_plugin/proto
-compile = clang -std=gnu11 -O1 -g -Wall -Wextra -I$(top)/include -I$(proto) -o $@ $(filter %.c,$^)
+compile = clang-22 -std=gnu11 -O1 -g -Wall -Wextra -I$(top)/include -I$(proto) -o $@ $(filter %.c,$^)
 
 $(out)/wire_fuzz: wire_fuzz.c $(wildcard $(proto)/*.[ch]) $(out)/make-seeds
 	$(out)/make-seeds $(out)/seeds

@@ -11,11 +11,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 #include "lib/gfs2_disk.h"
-#include "lib/libc_compat.h"
 #include "vcsctl/nodelist/journals.h"
 #include "vcsctl/vcsctl.h"
 #include "test.h"

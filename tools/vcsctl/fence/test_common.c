@@ -11,10 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/fence_distrust.h"
-#include "lib/libc_compat.h"
 #include "vcsctl/node_name.h"
 #include "test_common.h"
 

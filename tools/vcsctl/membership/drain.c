@@ -14,7 +14,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/libc_compat.h"
 #include "lib/dlm_group.h"
 #include "lib/fence_distrust.h"
 #include "lib/fence_record.h"

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
@@ -21,7 +22,6 @@
 #include "lib/file.h"
 #include "lib/gfs2_layout.h"
 #include "lib/gfs2_mounts.h"
-#include "lib/libc_compat.h"
 #include "lib/text.h"
 #include "vcsctl/vcsctl.h"
 #include "journals.h"
