@@ -10,6 +10,7 @@
 #include "proto/text.h"
 #include "deliver.h"
 #include "engine.h"
+#include "links.h"
 
 static bool dequeue_action(struct cman_engine *engine)
 {
@@ -55,7 +56,7 @@ static void engine_stop_on_fatal_error(struct cman_engine *engine, const char *r
  * Fill in the members' addresses. Clear the UDP port, which is of no use outside cman.
  *
  * An incarnation keeps its first address in all views, even if its heartbeats move to another
- * address, because the DLM and the routes for its failover keep using the first one.
+ * address, because it identifies the member. report_nodes() reports the current addresses.
  */
 static void fill_member_addresses(struct cman_engine *engine, struct cman_view *view)
 {
@@ -74,6 +75,23 @@ static void fill_member_addresses(struct cman_engine *engine, struct cman_view *
 		memcpy(&m->addr, &remote->view_addr, sizeof(remote->view_addr));
 	}
 	spin_unlock_bh(&engine->lock);
+}
+
+/* If the core is out of memory, the list stays stale, and the next tick tries again. */
+static void report_nodes(struct cman_engine *engine, bool new_view)
+{
+	u32 nr = 0;
+
+	spin_lock_bh(&engine->lock);
+	if (engine->running && (engine->nodes_stale || new_view))
+		nr = cman_links_export_nodes_locked(engine);
+	engine->nodes_stale = false;
+	spin_unlock_bh(&engine->lock);
+	if (nr && vcs_report_nodes(engine->cluster, engine->nodes, nr) == -ENOMEM) {
+		spin_lock_bh(&engine->lock);
+		engine->nodes_stale = true;
+		spin_unlock_bh(&engine->lock);
+	}
 }
 
 static void publish_view(struct cman_engine *engine)
@@ -96,6 +114,7 @@ static void publish_view(struct cman_engine *engine)
 	const char *reason;
 	int err;
 
+	report_nodes(engine, true);
 	fill_member_addresses(engine, view);
 	err = vcs_publish_view(engine->cluster, &update, &reason);
 	if (!err) {
@@ -296,6 +315,7 @@ void cman_deliver_workfn(struct work_struct *work)
 
 	while (dequeue_action(engine))
 		perform_action(engine);
+	report_nodes(engine, false);
 	if (READ_ONCE(engine->broken) && !engine->broken_reported) {
 		engine->broken_reported = true;
 		engine_stop_on_fatal_error(engine, "internal error: action queue overflow",

@@ -99,7 +99,7 @@ static void engine_run_state_machine_locked(struct cman_engine *engine, struct c
 		cman_tx_queue_removal_notices_locked(engine);
 		cman_links_tick_locked(engine, queue_log_locked);
 	}
-	if (!kfifo_is_empty(&engine->queue) || engine->broken)
+	if (!kfifo_is_empty(&engine->queue) || engine->broken || engine->nodes_stale)
 		queue_work(engine->wq, &engine->deliver_work);
 }
 

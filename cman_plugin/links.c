@@ -96,13 +96,43 @@ void cman_links_tick_locked(struct cman_engine *engine,
 			log(engine, &entry);
 		}
 	}
+	cman_for_each(index, engine->sm->all)
+		for (i = 0; i < VCS_LINKS_MAX; i++)
+			if (engine->remotes[index].links[i].reported !=
+			    cman_link_state_locked(engine, index, i))
+				engine->nodes_stale = true;
 }
 
 enum vcs_link_state cman_link_state_locked(const struct cman_engine *engine, u32 index, u32 link)
 {
 	const struct cman_remote *remote = &engine->remotes[index];
 
-	if (cman_now_ms() - remote->delivered_ms > engine->detection_ms)
+	if (engine->sm->now - remote->delivered_ms > engine->detection_ms)
 		return VCS_LINK_UNKNOWN;
 	return remote->links[link].health.state;
+}
+
+/* Describe the configured nodes in engine->nodes, and return their number. */
+u32 cman_links_export_nodes_locked(struct cman_engine *engine)
+{
+	struct vcs_node *node = engine->nodes;
+	const union cman_addr *link0;
+	u32 index, i;
+
+	lockdep_assert_held(&engine->lock);
+	cman_for_each(index, engine->sm->all) {
+		struct cman_link *links = engine->remotes[index].links;
+
+		node->nodeid = engine->sm->config.nodes.node[index].nodeid;
+		node->votes = engine->sm->config.nodes.node[index].votes;
+		link0 = cman_member_addr_locked(engine, node->nodeid,
+						cman_member_incarnation(engine->sm, node->nodeid));
+		for (i = 0; i < VCS_LINKS_MAX; i++) {
+			links[i].reported = cman_link_state_locked(engine, index, i);
+			node->links[i].state = links[i].reported;
+			memcpy(&node->links[i].addr, i ? &links[i].addr : link0, sizeof(*link0));
+		}
+		node++;
+	}
+	return node - engine->nodes;
 }

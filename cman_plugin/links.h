@@ -48,5 +48,6 @@ void cman_links_tick_locked(struct cman_engine *engine,
 			    void (*log)(struct cman_engine *engine,
 					const struct cman_action *entry));
 enum vcs_link_state cman_link_state_locked(const struct cman_engine *engine, u32 index, u32 link);
+u32 cman_links_export_nodes_locked(struct cman_engine *engine);
 
 #endif /* _CMAN_LINKS_H */

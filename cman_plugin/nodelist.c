@@ -77,6 +77,7 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 			nr_paths += cman_remote_nr_links(remote);
 	}
 	WRITE_ONCE(engine->transport.nr_paths, nr_paths);
+	engine->nodes_stale = true;
 	cman_keys_update(&engine->keys, nodes,
 			 cman_now_ms() + 2 * cman_max_packet_delay_ms(engine));
 }

@@ -266,6 +266,7 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 		verified->addr = addr;
 		verified->addr_changed = true;
 		WRITE_ONCE(engine->paths_stale, true);
+		engine->nodes_stale = true;
 	}
 	return CMAN_DROP_NONE;
 }

@@ -81,6 +81,32 @@ struct vcs_view {
 	     (m) < (view)->members + (view)->nr_members; (m)++)
 
 /**
+ * struct vcs_link - a node's end of one of the cluster's networks
+ * @addr: AF_INET or AF_INET6, with port 0; AF_UNSPEC if the link is unused. Link N of one node is
+ *        connected to link N of every other node.
+ * @state: whether heartbeats from the node reach the local node on this link. This proves nothing
+ *         about the other direction or other traffic. VCS_LINK_UNKNOWN for the local node, for a
+ *         node that is silent on all links, and if the provider does not know.
+ */
+struct vcs_link {
+	struct sockaddr_storage addr;
+	enum vcs_link_state state;
+};
+
+/**
+ * struct vcs_node - a configured node, which need not be a member
+ * @nodeid: node ID
+ * @votes: quorum votes
+ * @links: indexed by link number. Unlike &vcs_member.addr, an address can change while the node is
+ *         a member.
+ */
+struct vcs_node {
+	u32 nodeid;
+	u32 votes;
+	struct vcs_link links[VCS_LINKS_MAX];
+};
+
+/**
  * struct vcs_recovery_id - identifies one recovery of a group
  * @seq: sequence number of the recovery. It is nonzero and the same on all members, and it strictly
  *       increases for as long as the cluster UUID stays the same.
@@ -177,6 +203,9 @@ struct vcs_change {
  *                   first call of this callback precedes the first start(). Changes in quick
  *                   succession may be merged. While @quorate is false, the other nodes may be about
  *                   to fence this node, so do not acknowledge work to clients.
+ * @nodes_changed: Optional. The list of nodes, an address or the state of a link may have changed;
+ *                 see vcs_get_node(). The first call precedes the first start(). Changes in quick
+ *                 succession may be merged.
  * @ended: Required. The last callback: the listener is no longer in its group, and must unregister.
  *         If @error is -ECONNABORTED, this node is out of the cluster and the other members recover
  *         without it: write nothing more, and discard cached state. After a withdrawal, the other
@@ -185,7 +214,7 @@ struct vcs_change {
  *         before its first start(). The cluster log then has the reason, and @error is suitable for
  *         returning to user space.
  *
- * An observer has only @cluster_changed and @ended. Its @ended is called with -ECONNABORTED
+ * An observer has no @stop, @start, @finish or @message. Its @ended is called with -ECONNABORTED
  * whenever this node leaves the cluster.
  *
  * Callbacks run in process context on a WQ_MEM_RECLAIM workqueue, in a memalloc_noio scope, with no
@@ -199,6 +228,7 @@ struct vcs_listener_ops {
 	void (*finish)(struct vcs_listener *listener);
 	void (*message)(struct vcs_listener *listener, u32 nodeid, const void *data, size_t len);
 	void (*cluster_changed)(struct vcs_listener *listener, bool quorate);
+	void (*nodes_changed)(struct vcs_listener *listener);
 	void (*ended)(struct vcs_listener *listener, int error);
 };
 
@@ -214,13 +244,15 @@ struct vcs_listener_ops {
  *         same node have recovered. A VCS_LEVEL_OBSERVER listener belongs to no group, and neither
  *         waits for nor delays a recovery. All other listeners are stateful: they hold state that
  *         the surviving members must recover.
+ * @version: version of the protocol that the members speak among themselves; 0 by default. All
+ *           members must use the same value.
  * @storage_fence_ok: true if the members share nothing but storage, so storage fencing of a failed
  *                    member is sufficient. All members must use the same value. By default, power
  *                    fencing is required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
  *              writeback from their caches. With this flag, the listener is rejected if the cluster
- *              was joined with on_eviction=stop, by a process without permission to reboot the
- *              host, or through a module parameter.
+ *              was joined with on_eviction=stop, or by a process without permission to reboot the
+ *              host.
  * @owner: the module that contains @ops
  * @ops: callbacks
  * @state: private to the core; must be NULL before the first registration
@@ -233,6 +265,7 @@ struct vcs_listener {
 	const char *cluster;
 	const char *name;
 	enum vcs_level level;
+	u32 version;
 	bool storage_fence_ok;
 	bool self_fence;
 	struct module *owner;
@@ -254,9 +287,10 @@ struct vcs_listener {
  * after an error or after unregistration.
  *
  * Reasons for rejection: the name is in use on this node (-EEXIST), the level or storage_fence_ok
- * differs from the group's (-EINVAL), too many groups or members (-ENOSPC), self_fence is not
- * allowed (-EPERM, -EACCES), the provider supports only observers (-EOPNOTSUPP), or a newer
- * incarnation of this node has joined on this host (-ESHUTDOWN).
+ * differs from the group's (-EINVAL), the version differs from the group's (-EPROTO), too many
+ * groups or members (-ENOSPC), self_fence is not allowed (-EPERM), the provider supports only
+ * observers (-EOPNOTSUPP), or a newer incarnation of this node has joined on this host
+ * (-ESHUTDOWN).
  *
  * Context: Process context. May sleep. Allowed in a callback.
  * Return: 0 on success, -EINVAL if a field of @listener is invalid, -EBUSY if @listener is already
@@ -404,6 +438,35 @@ void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cau
  * * %-EAGAIN if too many requests are in progress
  */
 int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, const char *reason);
+
+/**
+ * vcs_get_node() - get a node's addresses and the states of its links
+ * @listener: a registered listener
+ * @nodeid: ID of a configured node or of a member, possibly the local node
+ * @node: receives the result; undefined after an error
+ *
+ * If the provider reports no address for link 0 of a member, that link has the member's address in
+ * the view.
+ *
+ * Context: Process context. May sleep, but allocates no memory. Allowed in a callback, and while
+ * holding a lock that callbacks take.
+ * Return: 0 on success, -ENOENT if there is no such node, or -ENOTCONN if this node is not a
+ * member, or is leaving.
+ */
+int vcs_get_node(const struct vcs_listener *listener, u32 nodeid, struct vcs_node *node);
+
+/**
+ * vcs_get_next_node() - list the configured nodes, in the order of their IDs
+ * @listener: a registered listener
+ * @after: 0 for the first node, then the ID of the previous result
+ * @node: receives the node with the lowest ID above @after
+ *
+ * The list includes all members. If it changes between two calls, nodes_changed() follows.
+ *
+ * Context: As for vcs_get_node().
+ * Return: 0 on success, -ENOENT at the end of the list, or -ENOTCONN as for vcs_get_node().
+ */
+int vcs_get_next_node(const struct vcs_listener *listener, u32 after, struct vcs_node *node);
 
 /**
  * vcs_is_quorate() - test whether the cluster is quorate, as far as this node knows

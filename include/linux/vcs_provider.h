@@ -444,6 +444,25 @@ void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
 			const char *reason);
 
 /**
+ * vcs_report_nodes() - report the configured nodes and their links
+ * @cluster: the provider's cluster
+ * @nodes: all configured nodes, including the local one, in any order; owned by the caller. The
+ *         ports are ignored.
+ * @nr: number of entries in @nodes; at most VCS_MEMBERS_MAX
+ *
+ * Optional. Consumers read the list with vcs_get_node(). Report it before the first view, and again
+ * whenever a node, an address or the state of a link changes. Repeating a report has no effect.
+ *
+ * Context: Process context. May sleep.
+ * Return:
+ * * %0 on success
+ * * %-EINVAL if a node ID is 0 or repeated, or if an address family, a state or @nr is invalid
+ * * %-ENOMEM if the list is longer than ever before and allocation failed; report it again later
+ * * %-ESHUTDOWN if this node is leaving
+ */
+int vcs_report_nodes(struct vcs_cluster *cluster, const struct vcs_node *nodes, u32 nr);
+
+/**
  * vcs_report_waiting() - report what a join is waiting for
  * @cluster: the provider's cluster
  * @reason: human-readable explanation; truncated to VCS_REASON_MAX characters

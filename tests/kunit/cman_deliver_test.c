@@ -7,7 +7,7 @@
 #include <linux/slab.h>
 
 #include "cman_plugin/deliver.h"
-#include "cman_plugin/engine.h"
+#include "cman_plugin/links.h"
 #include "suite.h"
 
 /* The state of the stub. Tests run one at a time in one thread, so it needs no lock. */
@@ -101,6 +101,16 @@ void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect, c
 
 void vcs_report_evicted(struct vcs_cluster *cluster, enum vcs_leave_reason reason, const char *text)
 {
+}
+
+u32 cman_links_export_nodes_locked(struct cman_engine *engine)
+{
+	return 0;
+}
+
+int vcs_report_nodes(struct vcs_cluster *cluster, const struct vcs_node *nodes, u32 nr)
+{
+	return 0;
 }
 
 void vcs_submit_ready(struct vcs_cluster *cluster)

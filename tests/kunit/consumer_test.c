@@ -305,11 +305,6 @@ static void self_fence_listener_needs_reboot_permission_test(struct kunit *test)
 	a->listener.self_fence = true;
 	register_spy(test, a);
 	cluster = fake_join_as_member(test, EVICT_ON_TIMEOUT ",on_eviction=stop");
-	spy_expect(test, a, SPY_ENDED(EACCES));
-	vcs_unregister_listener(&a->listener);
-
-	cluster->joined_by_module = false;
-	register_spy(test, a);
 	spy_expect(test, a, SPY_ENDED(EPERM));
 	vcs_unregister_listener(&a->listener);
 

@@ -429,7 +429,6 @@ static void self_fence_listener_reboots_evicted_node_test(struct kunit *test)
 	spy_init(spy, "a", VCS_LEVEL_FS);
 	spy->listener.self_fence = true;
 	cluster = fake_join_as_member(test, NULL);
-	cluster->joined_by_module = false;
 	spy_register(test, cluster, spy);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);

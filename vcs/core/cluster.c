@@ -38,6 +38,7 @@ static void cluster_free(struct kref *ref)
 	vcs_view_put(cluster->spare_view);
 	bitmap_free(cluster->suspects);
 	kvfree(cluster->departed);
+	kvfree(cluster->nodes.list);
 	kfree(cluster->join_options);
 	kvfree(cluster->join_nodes);
 	kfree_sensitive(cluster->blob);

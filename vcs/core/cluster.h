@@ -38,6 +38,7 @@
 
 #include "incarnation.h"
 #include "log.h"
+#include "nodes.h"
 #include "options.h"
 #include "strings.h"
 #include "view.h"
@@ -78,7 +79,6 @@ struct vcs_cluster {
 	bool may_load;			/* provider and fence method modules may be autoloaded */
 	/* The process that requested the join had permission to reboot the host. */
 	bool may_reboot;
-	bool joined_by_module;		/* joined with vcs_join_cluster(), not through netlink */
 
 	struct kref ref;
 	struct rcu_head rcu;
@@ -100,6 +100,7 @@ struct vcs_cluster {
 	/* The local node ID, or 0 until the first view is installed. Read without locking. */
 	u32 local_nodeid;
 	struct vcs_incarnation local;
+	struct vcs_nodes nodes;
 	struct vcs_log_ring *log;
 	struct vcs_notify notify;
 

@@ -167,6 +167,29 @@ int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, c
 }
 EXPORT_SYMBOL_GPL(vcs_fence_node);
 
+int vcs_get_next_node(const struct vcs_listener *listener, u32 after, struct vcs_node *node)
+{
+	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+	int err = -ENOTCONN;
+
+	if (!cluster)
+		return err;
+	mutex_lock(&cluster->lock);
+	if (!cluster->leaving && vcs_current_view_locked(cluster))
+		err = vcs_nodes_get_next_locked(cluster, after, node);
+	mutex_unlock(&cluster->lock);
+	return err;
+}
+EXPORT_SYMBOL_GPL(vcs_get_next_node);
+
+int vcs_get_node(const struct vcs_listener *listener, u32 nodeid, struct vcs_node *node)
+{
+	int err = vcs_get_next_node(listener, nodeid - 1, node);
+
+	return err ?: node->nodeid == nodeid ? 0 : -ENOENT;
+}
+EXPORT_SYMBOL_GPL(vcs_get_node);
+
 bool vcs_is_quorate(const struct vcs_listener *listener)
 {
 	struct vcs_cluster *cluster = vcs_listener_cluster(listener);

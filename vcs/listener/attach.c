@@ -108,18 +108,12 @@ static void listener_insert_locked(struct vcs_listener_state *st)
 	list_add_tail(&st->node, &other->node);
 }
 
-static void listener_set_cluster_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
-{
-	lockdep_assert_held(&cluster->lock);
-	/* Pairs with the acquire in vcs_listener_cluster(). */
-	smp_store_release(&st->cluster, vcs_cluster_hold(cluster));
-}
-
 static int listener_attach_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
 {
 	int err;
 
-	listener_set_cluster_locked(st, cluster);
+	/* Pairs with the acquire in vcs_listener_cluster(). */
+	smp_store_release(&st->cluster, vcs_cluster_hold(cluster));
 	err = listener_check_can_attach_locked(st);
 	if (!err && !vcs_is_observer(st))
 		err = vcs_incarnation_io_begin(cluster);
@@ -182,23 +176,6 @@ struct vcs_listener_info *vcs_listeners_list_unattached(const struct net *net, u
 	return infos;
 }
 
-/*
- * Attach a kernel listener to @cluster.
- *
- * A self_fence listener (a filesystem) is rejected if the cluster was joined through a module
- * parameter, because such a join bypasses the nodelist check. In that check, vcsctl (before a join)
- * and vcs-dlmd (before a mount) compare the configured nodelist with the one that this host last
- * recorded in /var/lib/vcs. Without the check, deleting nodes from the nodelist by hand could
- * create a second cluster on the same storage.
- */
-static int attach_kernel_listener_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
-{
-	if (!st->self_fence || !cluster->joined_by_module)
-		return listener_attach_locked(st, cluster);
-	listener_set_cluster_locked(st, cluster);
-	return -EACCES;
-}
-
 static void attach_waiting_listeners(struct vcs_cluster *cluster)
 {
 	struct vcs_listener_state *st, *next;
@@ -210,7 +187,7 @@ static void attach_waiting_listeners(struct vcs_cluster *cluster)
 		if (!listener_can_attach_now_locked(st, cluster))
 			continue;
 		list_del_init(&st->node);
-		err = attach_kernel_listener_locked(st, cluster);
+		err = listener_attach_locked(st, cluster);
 		if (err)
 			vcs_listener_reject_locked(st, err);
 	}

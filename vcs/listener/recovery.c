@@ -387,6 +387,12 @@ static bool needs_cluster_changed_cb_locked(const struct vcs_listener_state *st)
 		st->notified_quorate != st->cluster->quorate);
 }
 
+static bool needs_nodes_changed_cb_locked(const struct vcs_listener_state *st)
+{
+	return st->ops->nodes_changed && !st->ended &&
+	       st->notified_nodes_seq != st->cluster->nodes.seq;
+}
+
 /* Dequeue and return the next callback. A dequeued callback can no longer be cancelled. */
 static enum vcs_call listener_dequeue_callback_locked(struct vcs_listener_state *st)
 {
@@ -398,6 +404,11 @@ static enum vcs_call listener_dequeue_callback_locked(struct vcs_listener_state 
 		st->notified_generation = vcs_current_view_locked(st->cluster)->generation;
 		st->notified_quorate = st->cluster->quorate;
 		return VCS_CALL_CLUSTER_CHANGED;
+	}
+	/* A flapping link must not delay a stop(). */
+	if (call != VCS_CALL_STOP && needs_nodes_changed_cb_locked(st)) {
+		st->notified_nodes_seq = st->cluster->nodes.seq;
+		return VCS_CALL_NODES_CHANGED;
 	}
 	if (must_deliver_message_first_locked(st, call)) {
 		if (st->reading) /* the listener has not released the previous message yet */
@@ -477,6 +488,9 @@ static void listener_invoke_callback_locked(struct vcs_listener_state *st, enum 
 		break;
 	case VCS_CALL_CLUSTER_CHANGED:
 		ops->cluster_changed(listener, quorate);
+		break;
+	case VCS_CALL_NODES_CHANGED:
+		ops->nodes_changed(listener);
 		break;
 	case VCS_CALL_ENDED:
 		ops->ended(listener, error);
@@ -622,7 +636,7 @@ void vcs_listeners_advance_recovery_locked(struct vcs_cluster *cluster)
 	vcs_listeners_for_each(st, cluster) {
 		if (st->unregistering)
 			continue;
-		if (needs_cluster_changed_cb_locked(st))
+		if (needs_cluster_changed_cb_locked(st) || needs_nodes_changed_cb_locked(st))
 			vcs_listener_queue_work_locked(st);
 		if (st->phase == VCS_PHASE_WITHDRAWN)
 			maybe_complete_withdrawal_locked(st);

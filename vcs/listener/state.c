@@ -18,8 +18,6 @@
 
 #define REASON_CANNOT_REBOOT \
 	"self_fence is set, but this node joined with on_eviction=stop or without permission to reboot"
-#define REASON_JOINED_BY_PARAM \
-	"self_fence is not allowed after a join by module parameter; join with vcsctl"
 
 bool vcs_listener_name_is_valid(const char *name)
 {
@@ -231,8 +229,6 @@ static const char *listener_rejection_text(int error)
 		return "there are too many groups, or its group is full";
 	case -EPERM:
 		return REASON_CANNOT_REBOOT;
-	case -EACCES:
-		return REASON_JOINED_BY_PARAM;
 	case -EROFS:
 		return "this node joined as a witness, which cannot use shared resources";
 	case -EOPNOTSUPP:

@@ -20,6 +20,7 @@ enum vcs_call {
 	VCS_CALL_FINISH,
 	VCS_CALL_MESSAGE,
 	VCS_CALL_CLUSTER_CHANGED,
+	VCS_CALL_NODES_CHANGED,
 	VCS_CALL_ENDED,
 };
 
@@ -82,6 +83,7 @@ struct vcs_listener_state {
 	/* The generation and quorum state that the last cluster_changed() reported: */
 	u64 notified_generation;
 	bool notified_quorate;
+	u64 notified_nodes_seq;		/* vcs_nodes.seq at the last nodes_changed() */
 	/* The user-space client was replaced, and GROUP_RESYNC has not been delivered yet. */
 	bool needs_resync;
 	u64 recovery_seq;		/* recovery sequence number of the last start() */
@@ -149,7 +151,7 @@ static inline bool vcs_listener_is_inactive(const struct vcs_listener_state *st)
 /* Return the cluster of @listener, or NULL if the listener is not attached to a cluster. */
 static inline struct vcs_cluster *vcs_listener_cluster(const struct vcs_listener *listener)
 {
-	/* Pairs with the release in listener_set_cluster_locked(). */
+	/* Pairs with the release in listener_attach_locked(). */
 	return listener->state ? smp_load_acquire(&listener->state->cluster) : NULL;
 }
 

@@ -268,7 +268,6 @@ static int cluster_apply_join_request(struct vcs_cluster *cluster,
 	err = copy_join_nodelist(cluster, request);
 	if (err)
 		return err;
-	cluster->joined_by_module = request->by_module;
 	cluster->request_digest = join_request_digest(request);
 	return cluster_setup_subsys(cluster);
 }
@@ -362,7 +361,6 @@ int vcs_join_cluster(struct net *net, const char *name, const char *provider,
 		.options = options,
 		.key = key,
 		.cap_sys_boot = capable(CAP_SYS_BOOT),
-		.by_module = true,
 	};
 
 	return __vcs_join_cluster(net, &request, NULL, 0);

@@ -16,7 +16,6 @@ struct vcs_join_request {
 	const u8 *blob;			/* serialized nodelist; may be NULL */
 	u32 blob_len;
 	bool cap_sys_boot;		/* the requester has CAP_SYS_BOOT */
-	bool by_module;			/* requested by a kernel module, not by user space */
 };
 
 /* Like vcs_join_cluster(). If an option is invalid, also copies that option to @bad_opt. */

@@ -135,6 +135,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 	remap_suspects_locked(cluster, old, new);
 	record_departed_nodes_locked(cluster, update);
 	vcs_view_replace_locked(cluster, new);
+	cluster->nodes.seq++;
 	log_view_locked(cluster, new);
 	notify_members_departed_locked(cluster, update);
 	notify_members_joined_locked(cluster, old, new);
