@@ -1,133 +1,171 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs_dlm: a cluster manager for the kernel's DLM, implemented as a VCS consumer.
+ * vcs_dlm: the cluster manager of the kernel's DLM, implemented as a VCS consumer.
  *
- * The first lockspace that is joined determines which cluster the DLM uses. For as long as the DLM
- * is in use, an observer tracks that cluster's view. The lockspaces' listeners cannot replace the
- * observer: the DLM shuts down its connections after the last lockspace has left, and must not wait
- * for a node that fails during the shutdown.
- *
- * Locking: the DLM serializes the operations open, close and join.
+ * The DLM serves one cluster at a time. A filesystem names its cluster, but a program cannot, so
+ * the lockspaces of programs need the parameter "cluster".
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
 #include <linux/module.h>
-#include <net/net_namespace.h>
+#include <linux/proc_fs.h>
+#include <vcs_private.h>
 #include <vcs_version.h>
 
+#include "admit.h"
 #include "lockspace.h"
 #include "nodes.h"
+#include "transport.h"
 
-static char cluster_name[DLM_LOCKSPACE_LEN + 1];
+#define PROC_DIRECTORY	"fs/" KBUILD_MODNAME
+
+/* Protects both names. @cluster_in_use does not change while there is a lockspace. */
+static DEFINE_MUTEX(cluster_lock);
+static char chosen_cluster[VCS_NAME_MAX + 1];
+static char cluster_in_use[VCS_NAME_MAX + 1];
 static u32 local_nodeid;
-static bool has_left_cluster;
 
-static void observer_on_cluster_changed(struct vcs_listener *listener, bool quorate)
+static int cluster_param_set(const char *value, const struct kernel_param *param)
 {
-	lockspaces_remove_departed_nodes(listener);
+	char name[sizeof(chosen_cluster) + 1];
+	int err = 0;
+
+	if (strscpy(name, value, sizeof(name)) < 0)
+		return -EINVAL;
+	strreplace(name, '\n', '\0');
+	if (*name && vcs_check_name(name))
+		return -EINVAL;
+
+	mutex_lock(&cluster_lock);
+	if (*cluster_in_use && strcmp(name, cluster_in_use))
+		err = -EBUSY;
+	else
+		strscpy(chosen_cluster, name, sizeof(chosen_cluster));
+	mutex_unlock(&cluster_lock);
+	return err;
 }
 
-static void observer_on_ended(struct vcs_listener *listener, int error)
+static int cluster_param_get(char *buffer, const struct kernel_param *param)
 {
-	WRITE_ONCE(has_left_cluster, true);
-	lockspaces_remove_departed_nodes(NULL);
+	return sysfs_emit(buffer, "%s\n", chosen_cluster);
 }
 
-static const struct vcs_listener_ops observer_ops = {
-	.cluster_changed = observer_on_cluster_changed,
-	.ended = observer_on_ended,
+static const struct kernel_param_ops cluster_param_ops = {
+	.set = cluster_param_set,
+	.get = cluster_param_get,
 };
 
-static struct vcs_listener observer = {
-	.net = &init_net,
-	.cluster = cluster_name,
-	.name = KBUILD_MODNAME,
-	.level = VCS_LEVEL_OBSERVER,
-	.owner = THIS_MODULE,
-	.ops = &observer_ops,
-};
+module_param_cb(cluster, &cluster_param_ops, NULL, 0644);
+MODULE_PARM_DESC(cluster, "The only cluster to use; lvmlockd and libdlm need this");
 
-static int log_not_in_cluster_error(void)
+/* Copy the name of the cluster for a new lockspace, which has asked for @wanted, to @name. */
+static int choose_cluster_locked(const char *wanted, char name[VCS_NAME_MAX + 1])
 {
-	pr_err("this node is not a member of the cluster \"%s\" named in the lock table; join that cluster first\n",
-	       cluster_name);
-	return -ENOTCONN;
+	const char *fixed = *chosen_cluster ? chosen_cluster : cluster_in_use;
+
+	if (!wanted && !*chosen_cluster) {
+		pr_err("no cluster has been chosen for the lockspaces of programs; start vcs-dlmd@CLUSTER\n");
+		return -ENOTCONN;
+	}
+	if (wanted && vcs_check_name(wanted)) {
+		pr_err("the lock table names no valid cluster; correct it with tunegfs2\n");
+		return -EBADR;
+	}
+	if (wanted && *fixed && strcmp(wanted, fixed)) {
+		pr_err("the lock table names the cluster \"%s\", but the DLM serves \"%s\"; correct it with tunegfs2\n",
+		       wanted, fixed);
+		return -EBADR;
+	}
+	strscpy(name, wanted ?: fixed, VCS_NAME_MAX + 1);
+	return 0;
 }
 
-static int get_local_node(struct dlm_manager_node *local)
+static int vcs_dlm_admit(const char *wanted, const char *lockspace)
 {
-	const struct vcs_view *view = vcs_view_get(&observer);
+	char cluster[VCS_NAME_MAX + 1];
+	int err;
 
-	if (!view)
-		return log_not_in_cluster_error();
-	local_nodeid = view->local_nodeid;
+	mutex_lock(&cluster_lock);
+	err = choose_cluster_locked(wanted, cluster);
+	mutex_unlock(&cluster_lock);
+	return err ?: admit_run("--admit", cluster, lockspace);
+}
+
+static void forget_cluster(void)
+{
+	mutex_lock(&cluster_lock);
+	*cluster_in_use = '\0';
+	mutex_unlock(&cluster_lock);
+}
+
+static int vcs_dlm_open(const char *wanted, struct dlm_manager_node *local)
+{
+	int err;
+
+	mutex_lock(&cluster_lock);
+	err = choose_cluster_locked(wanted, cluster_in_use);
+	mutex_unlock(&cluster_lock);
+	err = err ?: nodes_join(cluster_in_use, &local_nodeid);
+	if (err) {
+		forget_cluster();
+		return err;
+	}
 	local->nodeid = local_nodeid;
-	local->addr = vcs_view_member(view, local_nodeid)->addr;
-	vcs_view_put(view);
-
-	if (local->nodeid > 0 && local->addr.ss_family != AF_UNSPEC)
-		return 0;
-	pr_err("cannot start the DLM: this node needs an address and a node ID below 2^31; correct the nodelist\n");
-	return -EADDRNOTAVAIL;
+	strscpy(local->cluster, cluster_in_use, sizeof(local->cluster));
+	return 0;
 }
 
 static void vcs_dlm_close(void)
 {
-	vcs_unregister_listener(&observer);
-	/* No callback can run any more, so lockspaces_lock is not needed to serialize this call. */
-	nodes_remove_departed(NULL);
-}
-
-static int vcs_dlm_open(const char *cluster, struct dlm_manager_node *local)
-{
-	int err;
-
-	strscpy(cluster_name, cluster, sizeof(cluster_name));
-	has_left_cluster = false;
-	err = vcs_register_listener(&observer);
-	if (err)
-		return err == -EINVAL ? log_not_in_cluster_error() : err;
-	err = get_local_node(local);
-	if (err)
-		vcs_dlm_close();
-	return err;
+	nodes_leave();
+	forget_cluster();
 }
 
 static int vcs_dlm_join(dlm_lockspace_t *lockspace, const char *name, void **data)
 {
-	if (READ_ONCE(has_left_cluster))
-		return log_not_in_cluster_error();
-	return lockspace_join(lockspace, name, cluster_name, local_nodeid, data);
+	return lockspace_join(lockspace, name, cluster_in_use, local_nodeid, data);
 }
 
 static const struct dlm_manager_ops vcs_dlm_ops = {
 	.owner = THIS_MODULE,
+	.admit = vcs_dlm_admit,
 	.open = vcs_dlm_open,
 	.close = vcs_dlm_close,
 	.join = vcs_dlm_join,
 	.leave = lockspace_leave,
 	.release = lockspace_release,
 	.recovered = lockspace_on_recovered,
+	.new_msg = transport_new_msg,
+	.send_msg = transport_send_msg,
 	.plock = lockspace_posix_lock,
-	.user_state = lockspace_on_fs_state_change,
+	.user_recovering = lockspace_on_user_recovering,
+	.check_disk = lockspace_check_disk,
 };
 
 static int __init vcs_dlm_init(void)
 {
-	int err = dlm_register_manager(&vcs_dlm_ops);
+	struct proc_dir_entry *directory = proc_mkdir(PROC_DIRECTORY, NULL);
+	int err = -ENOMEM;
 
+	if (!directory)
+		return err;
+	if (proc_create_single("peers", 0444, directory, transport_show))
+		err = dlm_register_manager(&vcs_dlm_ops);
 	if (err == -EBUSY)
-		pr_err("the DLM already has a cluster manager: stop vcs-dlmd or dlm_controld, and remove /sys/kernel/config/dlm/cluster\n");
+		pr_err("the DLM already has a cluster manager: stop dlm_controld, and remove /sys/kernel/config/dlm/cluster\n");
+	if (err)
+		remove_proc_subtree(PROC_DIRECTORY, NULL);
 	return err;
 }
 
 static void __exit vcs_dlm_exit(void)
 {
 	dlm_unregister_manager(&vcs_dlm_ops);
+	remove_proc_subtree(PROC_DIRECTORY, NULL);
 }
 
 module_init(vcs_dlm_init);
 module_exit(vcs_dlm_exit);
-MODULE_DESCRIPTION("Virtual Cluster Switch: cluster manager for the DLM (experimental)");
+MODULE_DESCRIPTION("Virtual Cluster Switch: cluster manager for the DLM");
 MODULE_LICENSE("GPL");
 MODULE_VERSION(VCS_VERSION);
