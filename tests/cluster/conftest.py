@@ -33,7 +33,6 @@ VARIANTS = {
     'trixie': {'mode': 'qemu', 'kernel': 'trixie'},
     'newest': {'mode': 'qemu', 'kernel': 'newest'},
     UML_SMP: {'mode': 'realtime', 'cpus': 2, 'kernel': 'uml-smp-debug'},
-    'kernel-dlm': {'kernel_dlm': True},
     'reverted': {},
 }
 # These variants exist only for tests that use the DLM.
@@ -93,12 +92,11 @@ def merge_markers(node, name):
     return arguments
 
 
-def apply_variant(needs, variant, portable, any_manager, fix):
+def apply_variant(needs, variant, portable, fix):
     """Return the needs of a test in a variant, or None if the variant does not apply to it."""
     changes = VARIANTS[variant] | ({'reverted': fix} if variant == 'reverted' else {})
     changed = dataclasses.replace(needs, **changes)
-    if (changed == needs or (variant == 'kernel-dlm' and not any_manager) or
-            (variant in DLM_VARIANTS and not needs.dlm) or
+    if (changed == needs or (variant in DLM_VARIANTS and not needs.dlm) or
             (changed.mode != needs.mode and not portable and variant != UML_SMP) or
             (variant in ('debug', 'realtime', UML_SMP) and needs.mode == 'qemu') or
             (needs.kernel and changed.kernel != needs.kernel)):
@@ -113,8 +111,7 @@ def configurations(node):
     """
     arguments = merge_markers(node, 'lab')
     first, *others = arguments.pop('providers', list(PROVIDERS)) or [None]
-    limits = [arguments.pop('portable', True), arguments.pop('any_manager', False),
-              arguments.pop('fix', None)]
+    limits = [arguments.pop('portable', True), arguments.pop('fix', None)]
     needs = Needs(**arguments)
     return ({provider or 'default': Configuration(needs, provider, None)
              for provider in (first, *others)} |

@@ -328,8 +328,8 @@ def test_minigfs_stays_consistent_through_three_random_node_failures(lab):
     assert len(verdict.recovered) >= len(victims), verdict.report()
 
 
-@pytest.mark.also(release=['userbridge', 'kernel-dlm', 'smp', 'uml-smp', 'trixie', 'newest'])
-@pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
+@pytest.mark.also(release=['userbridge', 'smp', 'uml-smp', 'trixie', 'newest'])
+@pytest.mark.lab(**gfs2.NEEDS)
 def test_gfs2_keeps_synced_writes_of_a_failed_node(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()

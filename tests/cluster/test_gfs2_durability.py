@@ -10,7 +10,7 @@ from stack import gfs2, san
 from stack.cluster import Cluster
 from stack.gfs2 import MOUNT_POINT
 
-pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False, any_manager=True)
+pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
 VICTIM = 3
 BLOCK = 4096

@@ -10,7 +10,7 @@ from stack import gfs2
 from stack.cluster import Cluster
 from stack.gfs2 import MOUNT_POINT
 
-pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
+pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 BLOCK = 4096
 # The position of the master directory's block number on the disk, within the superblock.
@@ -25,7 +25,6 @@ def wait_panicked_and_fenced(cluster, nodeid, since):
 
 
 @pytest.mark.slow
-@pytest.mark.also(slow=['kernel-dlm'])
 def test_node_is_fenced_and_its_journal_is_replayed(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
@@ -234,7 +233,6 @@ def check_disk_error_in_first_mount(filesystem):
 
 
 @pytest.mark.slow
-@pytest.mark.also(slow=['kernel-dlm'])
 @pytest.mark.lab(hosts=5, portable=False)
 def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
     check_disk_error_in_first_mount(restart_with_dirty_journals(Cluster(lab)))

@@ -72,7 +72,6 @@ def check_freeze_completes(filesystem, freeze, freezer, survivors):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(any_manager=True)
 @pytest.mark.parametrize('survivors', [[1], [1, 2]], ids=['one-survivor', 'two-survivors'])
 def test_freeze_between_node_failure_and_recovery_completes(lab, survivors):
     filesystem = start_and_mount_gfs2(lab, *survivors, 3)
@@ -82,7 +81,7 @@ def test_freeze_between_node_failure_and_recovery_completes(lab, survivors):
     check_freeze_completes(filesystem, lab.hosts[1].start(FREEZE), 1, survivors)
 
 
-@pytest.mark.lab(any_manager=True, fix='while-a-freeze-is-waiting')
+@pytest.mark.lab(fix='while-a-freeze-is-waiting')
 def test_freeze_on_the_replaying_node_completes(lab):
     filesystem = start_and_mount_gfs2(lab)
     filesystem.start_shared_writers()
@@ -93,7 +92,7 @@ def test_freeze_on_the_replaying_node_completes(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(kernel_dlm=True, fix='freeze-glock-twice')
+@pytest.mark.lab(fix='freeze-glock-twice')
 def test_freeze_that_finds_a_dirty_journal_tries_again(lab):
     """Node 1 has cached the glocks of the journals, so it examines them during the replay."""
     filesystem, host = gfs2.Gfs2(start_cluster(lab, None)), lab.hosts[1]

@@ -8,7 +8,7 @@ import pytest
 from stack import gfs2
 from stack.cluster import Cluster
 
-pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
+pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 TRACE_RECOVER_SLOT = '''
 cd /sys/kernel/tracing
@@ -62,7 +62,7 @@ def test_recovery_waits_for_the_fence_and_reports_why(lab):
     filesystem.finish(1, 3)
 
 
-@pytest.mark.also(release=['kernel-dlm', 'uml-smp'])
+@pytest.mark.also(release=['uml-smp'])
 def test_no_synced_write_is_lost_when_two_of_three_nodes_fail_in_succession(lab):
     cluster = Cluster(lab, wait_for_all=False, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start()

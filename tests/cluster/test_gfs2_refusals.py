@@ -26,7 +26,7 @@ def add_guarded_programs(archive):
 
 
 pytestmark = pytest.mark.lab(**{**gfs2.NEEDS, 'disk_size': 64, 'software': [add_guarded_programs]},
-                             providers=['cman'], any_manager=True)
+                             providers=['cman'])
 
 
 def assert_refused(host, command, cause):

@@ -86,7 +86,7 @@ def test_node_that_cannot_open_the_disk_warns_and_does_not_block_the_next_mount(
     verify_after_replay_of_all_journals(filesystem, 3)
 
 
-@pytest.mark.lab(any_manager=True, fix='marks-a-journal-clean')
+@pytest.mark.lab(fix='marks-a-journal-clean')
 def test_gfs2_resumes_only_after_the_journal_is_marked_clean(lab):
     filesystem, replayer, other = delay_marking_journal_clean(lab)
     writer = start_writer_in_replayed_directory(filesystem, other)

@@ -8,7 +8,7 @@ from stack import gfs2
 from stack.cluster import Cluster
 from stack.gfs2 import MOUNT_POINT
 
-pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
+pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 FIO = ('fio --name=check --bs=4k --size=1m --rw=write --verify=crc32c --fsync=32 '
        f'--filename={MOUNT_POINT}/fio')

@@ -13,7 +13,7 @@ from stack.filesystems import Filesystems
 from stack.gfs2 import MOUNT_POINT
 from stack.node import FENCE_CONF
 
-pytestmark = pytest.mark.lab(**gfs2.NEEDS, kernel_dlm=True)
+pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 FILE = f'{MOUNT_POINT}/held'
 

@@ -14,7 +14,7 @@ with_vcs_dlmd = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
 with_dlm_controld = pytest.mark.lab(
     **gfs2.NEEDS | {'software': (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE)}, providers=[])
 # For the use-after-free bug in GFS2.
-with_kasan = pytest.mark.lab(kernel='uml-debug', portable=False, any_manager=True)
+with_kasan = pytest.mark.lab(kernel='uml-debug', portable=False)
 # Use QEMU: device-mapper and LIO are replaceable modules only in Debian's kernels.
 with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
 
@@ -56,7 +56,6 @@ def read_first_letters(host, names, direct=False):
 
 @with_vcs_dlmd
 @pytest.mark.parametrize('new_master', ['reader', 'either survivor'])
-@pytest.mark.lab(any_manager=True)
 def test_direct_io_lock_conversion_survives_a_failure_of_the_lock_master(lab, new_master):
     """Node 3 is the master of all locks, and fails before node 1 converts its locks."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
@@ -132,7 +131,6 @@ def fail_master_of_queued_conversions(lab, names):
 
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4)
-@pytest.mark.lab(any_manager=True)
 @pytest.mark.lab(fix='order-the-convert-queue')
 def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start(journals=4)
@@ -143,7 +141,6 @@ def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
 
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=5)
-@pytest.mark.lab(any_manager=True)
 @pytest.mark.lab(fix='do-not-demote')
 def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     filesystem = gfs2.Gfs2(Cluster(lab, agent_timeout=2)).start(journals=5)
@@ -235,7 +232,6 @@ def test_dlm_reports_no_slot_for_a_node_that_fails_before_it_has_one(lab):
 
 @with_vcs_dlmd
 @pytest.mark.lab(portable=False)
-@pytest.mark.lab(any_manager=True)
 @pytest.mark.lab(fix='poll-sooner')
 def test_dlm_recovery_takes_milliseconds(lab):
     cluster = Cluster(lab)
@@ -263,7 +259,7 @@ def test_failed_start_of_a_lockspace_is_reported(lab):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(portable=False, kernel_dlm=True)
+@pytest.mark.lab(portable=False)
 @pytest.mark.lab(fix='retry-a-busy-journal')
 def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
@@ -350,7 +346,7 @@ def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(hosts=4, portable=False, any_manager=True)
+@pytest.mark.lab(hosts=4, portable=False)
 def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
     cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
     cluster.form()

@@ -16,7 +16,6 @@ CMAN_ONLY = {'providers': ['cman'], 'portable': False}
 
 @pytest.mark.slow
 @pytest.mark.lab(**recovery_timeline.needs(3, 10, JOURNAL), **CMAN_ONLY)
-@pytest.mark.lab(any_manager=True)
 def test_ten_filesystems_recover_within_the_time_limit(lab):
     """The time limit includes one second for detecting the failure."""
     result = recovery_timeline.measure(lab, 10, JOURNAL)
@@ -94,7 +93,6 @@ def test_blocked_filesystems_do_not_make_dlmd_busy_poll(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(**filesystems.needs(50, room=16), memory=512)
-@pytest.mark.lab(any_manager=True)
 def test_fifty_filesystems_are_all_recovered(lab):
     # Use the default failure timeout: in QEMU, starting fifty writers starves corosync for 2 s.
     cluster = Cluster(lab, detection='default')
@@ -110,7 +108,7 @@ def test_fifty_filesystems_are_all_recovered(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY, any_manager=True)
+@pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY)
 @pytest.mark.usefixtures('seed')
 def test_random_failures_lose_no_synced_write(lab):
     """Kill one or two writing nodes at a time, and bring them back."""

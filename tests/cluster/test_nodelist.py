@@ -442,7 +442,6 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
 
 
 @pytest.mark.lab(hosts=4, **gfs2.NEEDS)
-@pytest.mark.lab(any_manager=True)
 def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
     """A fourth node gets a journal, joins and fails. Then nodes 2 and 3 are lost permanently."""
     def start_units(*nodeids):

@@ -19,7 +19,6 @@ def assert_no_node_failed(cluster, since):
 
 
 @pytest.mark.lab(**gfs2.NEEDS, providers=['cman', 'userbridge'], portable=False)
-@pytest.mark.lab(any_manager=True)
 def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
     """Node 3 and a switch lose power together. Bonding reconnects the other nodes after 2 s."""
     cluster = Cluster(lab)
@@ -46,7 +45,7 @@ def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
+@pytest.mark.lab(**gfs2.NEEDS)
 def test_gfs2_survives_a_switch_restart_with_ports_coming_up_one_by_one(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()

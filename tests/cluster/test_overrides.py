@@ -191,7 +191,7 @@ def test_mount_is_refused_if_the_join_module_parameter_omits_a_node(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False, kernel_dlm=True)
+@pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 def test_vcs_dlm_refuses_a_mount_after_a_join_by_module_parameter(lab):
     assert_second_cluster_cannot_mount(lab, 'which skips the nodelist checks; rejoin with vcsctl')
 

@@ -121,7 +121,6 @@ def test_holders_and_waiters_are_tracked_and_listed(lab):
     filesystem.finish()
 
 
-@pytest.mark.lab(any_manager=True)
 def test_posix_lock_stays_exclusive_through_reloads_and_a_failure(lab):
     def wait_increments():
         lab.wait_for(r'^\d+$', None, 'counter', lab.cursor(), timeout=90, count=30)

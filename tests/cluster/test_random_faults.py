@@ -10,7 +10,7 @@ import pytest
 
 from lab.errors import CheckFailed
 from stack import fault_rounds
-from stack.fault_rounds import Site, Stalled
+from stack.fault_rounds import Site
 from stack.faults import (BrokenAgent, Cut, DiskStall, Ifdown, Kill, Pause, Remount, RotateKey,
                           SetVotes, Signal, may_go_down)
 
@@ -23,13 +23,6 @@ DEFAULT_ROUNDS = {'cman': BATCH, 'userbridge': 2}
 ALL = [1, 2, 3, 4]
 
 
-@pytest.fixture
-def known_stalls(request, lab):
-    """vcs_dlm neither diagnoses a stalled disk or connection, nor moves to another link."""
-    if lab.needs.kernel_dlm:
-        request.applymarker(pytest.mark.xfail(reason='vcs_dlm can stall silently', raises=Stalled))
-
-
 def run_rounds(lab, seed, numbers):
     site = Site(lab)
     for number in numbers:
@@ -37,17 +30,12 @@ def run_rounds(lab, seed, numbers):
     site.finish()
 
 
-@pytest.mark.lab(any_manager=True)
 @pytest.mark.also(release=['userbridge', 'trixie', 'uml-smp'])
-@pytest.mark.usefixtures('known_stalls')
 def test_a_few_rounds(lab):
     run_rounds(lab, 1, [1, 2])
 
 
 @pytest.mark.release
-@pytest.mark.lab(any_manager=True)
-@pytest.mark.also(release=['kernel-dlm'])
-@pytest.mark.usefixtures('known_stalls')
 @pytest.mark.parametrize('first', range(1, max(ROUNDS, 1) + 1, BATCH))
 def test_many_rounds(lab, first):
     """One batch of rounds, on a new cluster."""

@@ -8,7 +8,7 @@ from stack.cluster import Cluster
 from stack.gfs2 import MOUNT_POINT
 
 pytestmark = [pytest.mark.release,
-              pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False, any_manager=True)]
+              pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)]
 
 # Types of the DLM's recovery messages.
 RCOM_LOOKUP, RCOM_LOCK = 3, 4

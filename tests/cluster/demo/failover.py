@@ -149,9 +149,12 @@ class Gfs2Demo(FailoverDemo):
         super().__init__(lab)
         self.filesystem = gfs2.Gfs2(self.cluster, 'data')
 
+    def prepare_dlm(self):
+        gfs2.start_dlmd(self.cluster)
+
     def start_writing(self):
         self.narrator.print_headline('each node mounts GFS2 and writes')
-        gfs2.start_dlmd(self.cluster)
+        self.prepare_dlm()
         self.filesystem.mkfs()
         self.filesystem.mount()
         for nodeid in self.cluster.nodeids:
@@ -190,9 +193,10 @@ class Gfs2Demo(FailoverDemo):
 
 
 class KernelDlmDemo(Gfs2Demo):
-    """The GFS2 demo with vcs_dlm in place of vcs-dlmd."""
+    """The GFS2 demo without the advisory daemon."""
 
-    NEEDS = {**gfs2.NEEDS, 'kernel_dlm': True}
+    def prepare_dlm(self):
+        self.cluster.parallel(lambda node: gfs2.load_modules(node.host))
 
     def start_writing(self):
         super().start_writing()

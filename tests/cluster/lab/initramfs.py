@@ -127,7 +127,7 @@ def _add_project(archive):
 
 
 @functools.cache
-def _module_files(kernel):
+def module_files(kernel):
     """Return {path: contents} of /lib/modules, indexed for modprobe."""
     with tempfile.TemporaryDirectory() as top:
         directory = pathlib.Path(top, 'lib/modules', kernel.release)
@@ -141,5 +141,5 @@ def _module_files(kernel):
 
 
 def _add_modules(archive, kernel):
-    for path, data in _module_files(kernel).items():
+    for path, data in module_files(kernel).items():
         archive.add_file(path, data)

@@ -43,9 +43,8 @@ class Needs:
     persistent  /etc and /var/lib are on a local disk and survive a reboot
     kmemleak    enable kmemleak, if the kernel has it; this makes hosts slow
     reorder     the disk completes concurrent writes in a random order; needs disk_log
-    dlm         the hosts have the fixed DLM and GFS2
+    dlm         the hosts have the fixed DLM and GFS2, and vcs_dlm
     reverted    a patch that these modules lack, as a name for patched.find_fix()
-    kernel_dlm  vcs_dlm takes the place of vcs-dlmd
     patched     modules of patched.SAN_MODULES to rebuild with patches/linux
     patched_on  the hosts that have those modules; by default all
     cpus        for each host; only with QEMU or the kernel "uml-smp-debug"
@@ -67,7 +66,6 @@ class Needs:
     reorder: bool = True
     dlm: bool = False
     reverted: str = None
-    kernel_dlm: bool = False
     patched: tuple = ()
     patched_on: tuple = None
     cpus: int = 1
@@ -100,7 +98,7 @@ class Lab:
             self.software += (patched.dlm_software(self.kernel, needs.reverted),)
         self.memory = needs.memory * (DEBUG_MEMORY_FACTOR if self.kernel.debug else 1)
         self.kernel_arguments = ['quiet', 'loglevel=5', 'panic=-1', 'printk.devkmsg=on',
-                                 # This is Debian's default. vcs-dlmd needs it to replay journals.
+                                 # This is Debian's default. vcs-dlmd needs it for disk heartbeats.
                                  'bdev_allow_write_mounted=1',
                                  # On an installed Debian, vcs-tools sets this.
                                  *([] if needs.debian else ['oops=panic']),

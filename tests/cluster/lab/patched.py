@@ -8,14 +8,13 @@ import shutil
 
 import support
 
+from . import initramfs
 from .errors import LabError
 from .kernel import read_stripped_modules
 
 PATCHES = support.TOP / 'patches/linux'
 TEST_PATCHES = support.TOP / 'tests/cluster/patches/linux'
 DLM_BUILD = support.SCRIPTS / 'dlm-build'
-# The path of vcs_dlm on a host. It is outside /lib/modules, so load it with insmod.
-VCS_DLM = '/usr/lib/vcs_dlm.ko'
 
 # For each module of a SAN: its directory in the kernel source, and the prefix of its patches.
 SAN_MODULES = {
@@ -83,11 +82,15 @@ def dlm_modules(kernel, reverted=None, test_patch=None):
 def dlm_software(kernel, reverted):
     """Return a function for software= that replaces the DLM and GFS2, and adds vcs_dlm."""
     modules = dlm_modules(kernel, reverted)
+    directory = f'lib/modules/{kernel.release}'
+    dependencies = initramfs.module_files(kernel)[f'{directory}/modules.dep'] + (
+        f'updates/vcs_dlm.ko: updates/vcs.ko {_stock_path(kernel, "dlm")}\n'.encode())
 
     def add_modules(archive):
         for name in 'dlm', 'gfs2':
             archive.add_file(installed_path(kernel, name), modules[f'{name}.ko'])
-        archive.add_file(VCS_DLM, modules['vcs_dlm.ko'])
+        archive.add_file(f'{directory}/updates/vcs_dlm.ko', modules['vcs_dlm.ko'])
+        archive.add_file(f'{directory}/modules.dep', dependencies)
     return add_modules
 
 

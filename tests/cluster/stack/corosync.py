@@ -61,7 +61,7 @@ class CorosyncNode(UserbridgeNode):
     poll_members = members
 
     def start_dlm_controld(self, protocol='tcp'):
-        gfs2.load_modules(self.host)
+        gfs2.load_modules(self.host, manager='')
         self.host.run(DLM_DIRECTORIES)
         self.host.put('/etc/dlm/dlm.conf', f'protocol={protocol}\n' + DLM_CONF + ''.join(
             f'connect lab node={nodeid} port={nodeid}\n' for nodeid in self.cluster.nodeids))

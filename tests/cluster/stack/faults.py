@@ -197,15 +197,12 @@ class Signal(Fault):
 
     @property
     def blocks(self):
-        return self.daemon in ('dlmd', 'corosyncd')
+        return self.daemon == 'corosyncd'
 
     def inject(self, site):
         machine = site.machines[self.node]
         if machine.writing:
             machine.daemons[self.daemon].kill(signal.Signals[self.name])
-
-    def victim(self):
-        return self.node if (self.daemon, self.name) == ('dlmd', 'SIGKILL') else None
 
 
 @fault
@@ -323,7 +320,6 @@ def draw_schedule(rng, nodeids, daemons, changes, timeout_ms):
             (1, Cut(*rng.sample([[a], [b, *others]], 2), both_ways=False, **silence)),
             (3, Pause(a, **pause, **silence)),
             (1, Fence(a, b)),
-            ('dlmd' in daemons, Signal(a, 'dlmd')),
         ] if harmful else [
             (2, Cut([a], nodeids, (link,), both_ways=one(True, False), seconds=seconds)),
             (1, Cut(nodeids, nodeids, (link,), seconds=seconds)),
@@ -335,8 +331,8 @@ def draw_schedule(rng, nodeids, daemons, changes, timeout_ms):
             (1, BlockDlm(a, b, seconds=one(0.3, 2, 4))),
             (3, DiskStall(a, seconds=seconds)),
             (3, BrokenAgent(one('failing', 'hanging', 'crash'), seconds=one(3, 9))),
-            (2, Signal(a, one(*(daemon for daemon in daemons if daemon != 'dlmd')))),
-            (2 * ('dlmd' in daemons), Signal(a, 'dlmd', 'SIGHUP')),
+            (3, Signal(a, one(*daemons))),
+            (1, Signal(a, 'dlmd', 'SIGHUP')),
             (3, Remount(a, seconds=one(0.1, 1, 3))),
             (4 * changes, one(SetVotes(a, one(a, b), one(0, 2)), RotateKey(a),
                               RaiseTimeout(a, timeout_ms * 2), RemoveLink(a, nodeids))),

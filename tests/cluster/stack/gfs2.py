@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The kernel's GFS2 on a cluster, driven by vcs-dlmd or by vcs_dlm."""
+"""The kernel's GFS2 on a cluster, managed by vcs_dlm."""
 
 import re
-import signal
 
-from lab import initramfs, patched
+from lab import initramfs
 from lab.errors import CheckFailed, LabError
 
 # Arguments for the lab marker. The disk has room for three journals of 8 MiB.
@@ -18,20 +17,8 @@ NEEDS = {
 MOUNT_POINT = '/mnt/gfs2'
 DLM_PORT = 21064
 LOAD_MODULES = '''
-modprobe -a configfs dlm gfs2
+modprobe -a configfs dlm gfs2 {manager}
 [ -d /sys/kernel/config/dlm ] || mount -t configfs config /sys/kernel/config
-'''
-# Wrap vcs-dlmd in a script that delays the start of the new daemon during a reload. The dry run
-# that precedes the handover has no --state option, and is not delayed.
-DELAY_DAEMON_START = r'''
-program=$(readlink -f $(which vcs-dlmd))
-mv $program $program.real
-cat >$program <<'END'
-#!/bin/sh
-case "$*" in *--state*) echo delaying the start >&2; sleep 5 ;; esac
-exec $0.real "$@"
-END
-chmod +x $program
 '''
 
 JOURNAL_BYTES = 8 << 20
@@ -61,11 +48,12 @@ Bitmap at block .* left inconsistent
 )''', re.M)
 
 
-def load_modules(host):
+def load_modules(host, manager='vcs_dlm'):
+    """Load the DLM and GFS2. Pass manager='' to leave them to dlm_controld."""
     if not host.lab.needs.dlm:
         raise LabError('this test uses the DLM: add dlm=True to its lab marker')
     host.allow(HARMLESS_WARNING)
-    host.run(LOAD_MODULES)
+    host.run(LOAD_MODULES.format(manager=manager))
 
 
 def find_journals(disk):
@@ -74,19 +62,7 @@ def find_journals(disk):
 
 
 def start_dlmd(cluster, *nodeids):
-    """Start vcs-dlmd on these nodes (default: all). In a kernel_dlm lab, load vcs_dlm instead."""
-    (load_vcs_dlm if cluster.lab.needs.kernel_dlm else start_dlmd_process)(cluster, *nodeids)
-
-
-def load_vcs_dlm(cluster, *nodeids):
-    def load_on_node(node):
-        load_modules(node.host)
-        node.host.run(f'exec insmod {patched.VCS_DLM}')
-    cluster.parallel(load_on_node, nodeids)
-
-
-def start_dlmd_process(cluster, *nodeids):
-    """Start vcs-dlmd, and store its job in node.dlmd."""
+    """Load the modules and start vcs-dlmd on these nodes (default: all). Its job is node.dlmd."""
     def start_on_node(node):
         since = cluster.lab.cursor()
         load_modules(node.host)
@@ -95,44 +71,12 @@ def start_dlmd_process(cluster, *nodeids):
     cluster.parallel(start_on_node, nodeids)
 
 
-def wait_dlmd_reloaded(node, since):
-    # Wait for this message twice: the first occurrence is from the old daemon.
-    node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since, count=2)
-
-
-def reload_dlmd(node):
-    """Reload vcs-dlmd, which hands its state over to a new process of the installed binary."""
-    since = node.lab.cursor()
-    node.dlmd.kill(signal.SIGHUP)
-    wait_dlmd_reloaded(node, since)
-
-
-def start_slow_reload(node):
-    """Reload vcs-dlmd, but delay the new daemon by five seconds. Return during that delay."""
-    since = node.lab.cursor()
-    node.host.run(DELAY_DAEMON_START)
-    node.dlmd.kill(signal.SIGHUP)
-    node.lab.wait_for('delaying the start', node.nodeid, 'dlmd', since)
-
-
 def stall_recovery(node):
-    """Stall a node in the next recovery. Return a function that resumes it.
-
-    Send SIGSTOP to vcs-dlmd, so that the daemon cannot stop its lockspace for the recovery. vcs_dlm
-    has no process to signal, so the node's DLM traffic is blocked instead.
-    """
+    """Stall the next recovery by blocking a node's DLM traffic. Return a function to end it."""
     lab = node.lab
-    if not lab.needs.kernel_dlm:
-        node.dlmd.kill(signal.SIGSTOP)
-        return lambda: node.dlmd.kill(signal.SIGCONT)
     lab.network.block_port(DLM_PORT, *(pair for other in lab.nodeids if other != node.nodeid
                                        for pair in ((node.nodeid, other), (other, node.nodeid))))
     return lab.network.heal
-
-
-def stall_cause_pattern(node):
-    """Return a pattern for the wait cause that other nodes report after stall_recovery()."""
-    return r'start\b' if node.lab.needs.kernel_dlm else f'stop:{node.nodeid}'
 
 
 def node_names_to_ids(output):
@@ -222,13 +166,6 @@ class Gfs2:
         self.cluster.select()[0].host.run(
             f'exec mkfs.gfs2 -O -p lock_dlm -j {journals} -J 8 {options} '
             f'-t {self.cluster.name}:{self.name} {self.device}', 120)
-
-    def hide_device(self, *nodeids):
-        """Keep vcs-dlmd on these nodes from opening the disk. Existing mounts are not affected."""
-        self.lab.run_on_all(f'disk=$(readlink -f {self.device}); mv $disk $disk.hidden', nodeids)
-
-    def restore_device(self, nodeid):
-        self.lab.hosts[nodeid].run('for disk in /dev/*.hidden; do mv $disk ${disk%.hidden}; done')
 
     def start_mount(self, nodeid, options=None):
         """Start a mount and return its job. Its output is logged with the source "mount"."""
@@ -342,8 +279,7 @@ class Gfs2:
         find = self.lab.events.find
         host = self.cluster.select(nodeids)[0].host
         status, output = host.try_run(f'fsck.gfs2 -nq {self.device}', 200)
-        replayed = (find('Journal replayed', source='kernel') or
-                    find(r'replayed [1-9]\d* journal', source='dlmd'))
+        replayed = find('Journal replayed', source='kernel')
         unexplained = WRONG_STATFS.sub('', output)
         if 'Found invalid inode' in unexplained and find(r'^off \d', source='power'):
             unexplained = UNWRITTEN_INODE.sub('', unexplained)

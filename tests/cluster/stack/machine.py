@@ -4,7 +4,6 @@
 import contextlib
 import math
 
-from lab import patched
 from lab.errors import CheckFailed, TimedOut
 
 from . import gfs2
@@ -16,7 +15,7 @@ DAEMONS = {
     'corosyncd': ('vcs-corosyncd -f', 'serving cluster', 0.2),
     'fenced': ('vcs-fenced -f', 'listening for fence requests', 1),
     'unit': ('vcsctl cluster up --foreground lab', '', 10),
-    'dlmd': ('vcs-dlmd -f lab', 'filesystems can be mounted', 5),
+    'dlmd': ('vcs-dlmd -f lab', 'filesystems can be mounted', 1),
 }
 
 
@@ -126,10 +125,7 @@ class Machine:
         self._start_daemon(agent, 'unit')
         agent.start('until read -r state </sys/cluster/lab/state && [ $state = member ]; '
                     f'do sleep 0.5; done; exec mkdir -p {gfs2.MOUNT_POINT}').result(math.inf)
-        if self.lab.needs.kernel_dlm:
-            self.host.run(f'exec insmod {patched.VCS_DLM}')
-        else:
-            self._start_daemon(agent, 'dlmd')
+        self._start_daemon(agent, 'dlmd')
         self._before_mount()
         while True:
             self._wait(agent, lambda: self.keep_mounted)
