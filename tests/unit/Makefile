@@ -44,7 +44,7 @@ $(call tests_of,pathd): $(unit)/vcs-pathd.a
 $(call tests_of,upgrade): $(unit)/vcs-upgrade.a
 $(call tests_of,vcsctl): $(unit)/vcsctl.a
 $(call tests_of,watchdogd): $(unit)/vcs-watchdogd.a
-$(unit)/dlmd/connectivity_test $(unit)/lib/text_test: $(unit)/vcsctl.a
+$(unit)/lib/text_test: $(unit)/vcsctl.a
 
 # These tests run whole commands in vcsctl/world.c.
 command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check fence membership query rejection)
@@ -52,7 +52,7 @@ $(command_tests): $(unit)/vcsctl/world.o
 
 # fake_kernel.c answers the netlink requests of these tests.
 netlink_tests := $(command_tests) $(addprefix $(unit)/,fenced/request_test \
-	libvcs/bridge_test libvcs/client_test libvcs/listener_test dlmd/lockspace_test \
+	libvcs/bridge_test libvcs/client_test libvcs/listener_test \
 	dlmd/nodelist_check_test fenced/distrust_share_test \
 	lib/group_members_test)
 $(netlink_tests): $(unit)/fake_kernel.o
@@ -107,43 +107,7 @@ $(unit)/vcsctl/summary_test: mocked += node_label node_name
 $(call tests_of,corosyncd): $(unit)/corosyncd/world.o
 $(unit)/corosyncd/reload_test: mocked += fsync
 
-$(unit)/dlmd/fs_health_test: mocked += clock_gettime dlm_walk_lockspaces sysfs_read \
-	file_read_line disk_get_activity
-$(unit)/dlmd/admission_test: mocked += comms_reset_node group_members_walk log_kmsg_error \
-	vcs_listener_send vcs_listener_done vcs_listener_set_waiting_for links_probe \
-	links_test_tcp_connect
-$(unit)/dlmd/disk_check_test: mocked += pthread_create
-$(unit)/dlmd/disk_list_test: mocked += access fopen realpath open ioctl
-$(unit)/dlmd/disk_test: mocked += fopen open fdatasync
-$(unit)/dlmd/gfs2_sysfs_test: mocked += sysfs_read sysfs_may_exist sysfs_write \
-	sysfs_write_int configfs_mkdir configfs_rmdir recvfrom
-$(unit)/dlmd/heartbeat_test: mocked += file_read_line gfs2_is_spectator gfs2_get_device \
-	disk_open disk_close
-$(unit)/dlmd/lock_deadlock_test: mocked += read
-$(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_recovery_stage gfs2_get_device \
-	device_uses_only_cluster_disks \
-	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
-	vcs_listener_done vcs_listener_error vcs_register_listener log_kmsg_error \
-	disk_check_poll nodelist_verify_and_save loaded_module_has_fixes \
-	gfs2_exists gfs2_is_writable \
-	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_and_unblock_if_withdrawn \
-	dlm_del_comm tcp_may_be_connected tcp_abort_connects \
-	dlm_ls_exists vcs_listener_dispatch gfs2_get_withdrawal gfs2_in_remote_withdraw dlm_ls_stop \
-	gfs2_ack_withdraw vcs_listener_fd dlm_walk_lockspaces gfs2_waits_for_journal_id \
-	gfs2_journal_is_checked
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
-$(unit)/dlmd/orphan_journal_test: mocked += log_text
-$(unit)/dlmd/plock_sync_test: mocked += kill
-$(unit)/dlmd/replay_monitor_test: mocked += open scandir poll
-
-# Journal replay parses untrusted disk contents, so it runs with sanitizers.
-sanitized := $(addprefix $(unit)/sanitized/,lib/gfs2_layout.o vcs-dlmd/gfs2_replay.o)
-$(unit)/dlmd/journal_replay_test: $(sanitized)
-$(unit)/dlmd/journal_replay_test $(unit)/dlmd/journal_replay_test.o $(sanitized): \
-	private extra := -fsanitize=address,undefined -fno-sanitize-recover=all
-$(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
-	@mkdir -p $(@D)
-	$(call run,CC,$(compile) $(test_flags))
 
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \
 	virDomainMigrateToURI3 virGetLastError virGetLastErrorCode shared_mounts_find \
@@ -154,6 +118,8 @@ $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mount
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 
+$(unit)/lib/disk_list_test: mocked += access fopen realpath open ioctl
+$(unit)/lib/disk_test: mocked += fopen open fdatasync
 $(unit)/lib/disk_identity_test: mocked += disk_open disk_close
 $(unit)/lib/fs_location_test: mocked += disk_open disk_close disk_identity_read fopen \
 	file_replace mkdir poll
@@ -168,4 +134,4 @@ $(unit)/watchdogd/daemon_test: mocked += access open close write ioctl readlink 
 	mkdir reboot nanosleep file_read_line file_write_synced file_sync log_text \
 	reserve_device_wait
 
--include $(unit_objects:.o=.d) $(sanitized:.o=.d)
+-include $(unit_objects:.o=.d)

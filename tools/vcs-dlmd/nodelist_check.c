@@ -2,20 +2,22 @@
 /*
  * Compares the kernel's nodelist with the list of nodes that this host has saved on disk (the
  * bootstrap record), and updates that file. The check is in vcs-dlmd because every mount involves
- * this daemon, whereas a node can join the cluster without any user-space program, through the
+ * this program, whereas a node can join the cluster without any user-space program, through the
  * module parameter join=.
  */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <libvcs.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/param.h>
 #include <syslog.h>
 #include "lib/bootstrap_record.h"
-#include "lib/log.h"
 #include "lib/state_version.h"
-#include "errors.h"
+#include "kmsg.h"
 #include "nodelist_check.h"
+
+#define RETRY_MS	50
 
 struct kernel_nodelist {
 	uint64_t config_version;
@@ -76,6 +78,7 @@ static int query_nodelist(const char *cluster, struct kernel_nodelist *nodelist)
 
 	if (err)
 		return err;
+	*nodelist = (struct kernel_nodelist){};
 	err = query_cluster(client, VCS_CMD_GET_NODELIST, cluster, parse_nodelist, nodelist) ?:
 	      query_cluster(client, VCS_CMD_GET_CLUSTER, cluster, parse_cluster, nodelist);
 	vcs_client_close(client);
@@ -84,7 +87,7 @@ static int query_nodelist(const char *cluster, struct kernel_nodelist *nodelist)
 
 int nodelist_count_absent_nodes(const char *cluster)
 {
-	struct kernel_nodelist nodelist = { 0 };
+	struct kernel_nodelist nodelist;
 	int err = query_nodelist(cluster, &nodelist);
 
 	if (err)
@@ -98,38 +101,40 @@ int nodelist_count_absent_nodes(const char *cluster)
  */
 int nodelist_verify_and_save(const char *cluster, const char *ls_name)
 {
-	struct kernel_nodelist nodelist = { 0 };
-	int err = query_nodelist(cluster, &nodelist);
+	struct kernel_nodelist nodelist;
 	struct bootstrap_node omitted;
 	const char *error = state_version_check(STATE_DIR);
 	enum bootstrap_result result;
+	int err;
 
 	if (error) {
-		log_kmsg_error("%s: cannot mount: %s", ls_name, error);
+		log_kmsg(LOG_ERR, "%s: cannot mount: %s", ls_name, error);
 		return -EPERM;
 	}
+	while ((err = query_nodelist(cluster, &nodelist)) == -EAGAIN || err == -EINTR ||
+	       err == -ENOMEM || err == -ENOBUFS)
+		poll(NULL, 0, RETRY_MS);
 	if (err == -EOPNOTSUPP)
 		return 0;
 	if (err) {
-		if (!is_transient_error(err))
-			log_kmsg_error("%s: cannot mount: cannot read the nodelist: %s", ls_name,
-				       strerror(-err));
-		return err;
+		log_kmsg(LOG_ERR, "%s: cannot mount: cannot read the nodelist: %s", ls_name,
+			 strerror(-err));
+		return err == -ENOENT ? -ENOTCONN : err;
 	}
 	result = bootstrap_record_check(cluster, &nodelist.to_check, &omitted);
 	if (result == BOOTSTRAP_RECORD_DAMAGED) {
-		log_kmsg_error("%s: cannot mount: " BOOTSTRAP_RECORD_PATH
-			       " is damaged or unreadable; copy it from another node",
-			       ls_name, cluster);
+		log_kmsg(LOG_ERR, "%s: cannot mount: " BOOTSTRAP_RECORD_PATH
+			 " is damaged or unreadable; copy it from another node", ls_name, cluster);
 		return -EPERM;
 	}
 	if (result == BOOTSTRAP_NODE_OMITTED) {
-		log_kmsg_error("%s: cannot mount: the nodelist omits node %u (%s); see vcs-dlmd(8)",
-			       ls_name, omitted.nodeid, omitted.address);
+		log_kmsg(LOG_ERR,
+			 "%s: cannot mount: the nodelist omits node %u (%s); see vcs-dlmd(8)",
+			 ls_name, omitted.nodeid, omitted.address);
 		return -EPERM;
 	}
 	if (nodelist.nr_members == nodelist.current.nr &&
 	    !bootstrap_record_update(cluster, &nodelist.current))
-		log_text(LOG_WARNING, "cannot write " BOOTSTRAP_RECORD_PATH ": %m", cluster);
+		log_kmsg(LOG_WARNING, "cannot write " BOOTSTRAP_RECORD_PATH ": %m", cluster);
 	return 0;
 }

@@ -4,8 +4,8 @@
 #define DLMD_NODELIST_CHECK_H
 
 /*
- * Compare the kernel's nodelist with the node list that this host has saved on disk. Returns 0, a
- * transient error, or an error (already logged) that must fail the mount.
+ * Compare the kernel's nodelist with the node list that this host has saved on disk. Returns 0, or
+ * an error (already logged) that must fail the mount.
  */
 int nodelist_verify_and_save(const char *cluster, const char *ls_name);
 /*

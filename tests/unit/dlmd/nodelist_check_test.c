@@ -8,7 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include "lib/bootstrap_record.h"
-#include "vcs-dlmd/errors.h"
+#include "vcs-dlmd/kmsg.h"
 #include "vcs-dlmd/nodelist_check.h"
 #include "fake_kernel.h"
 #include "test.h"
@@ -19,7 +19,7 @@ static enum bootstrap_result check_result = BOOTSTRAP_NODE_OMITTED;
 static struct bootstrap_nodes checked, recorded;
 static char logged[256];
 
-void log_kmsg_error(const char *fmt, ...)
+void log_kmsg(int priority, const char *fmt, ...)
 {
 	va_list args;
 
@@ -65,6 +65,7 @@ static void reply_with_nodelist(void)
 
 	if (fake_sent_cmd() == failing_cmd && failure) {
 		fake_push_error(failure, NULL, 0);
+		failure = failure == -ENOMEM ? 0 : failure;
 		return;
 	}
 	msg = fake_msg(fake_sent_cmd(), true);
@@ -92,18 +93,15 @@ static void mount_is_refused_if_nodelist_query_fails(void **state)
 	static const int cmds[] = { VCS_CMD_GET_NODELIST, VCS_CMD_GET_CLUSTER };
 
 	for (size_t i = 0; i < ARRAY_SIZE(cmds); i++) {
-		assert_int_equal(check_nodelist_with_error(cmds[i], -ENOENT), -ENOENT);
+		assert_int_equal(check_nodelist_with_error(cmds[i], -ENOENT), -ENOTCONN);
 		assert_non_null(strstr(logged, "data: cannot mount: cannot read the nodelist"));
 	}
 }
 
-/*
- * -ENOMEM is not logged: the caller retries, so the message would repeat until memory is available.
- */
-static void enomem_is_returned_without_a_log_message(void **state)
+static void query_is_repeated_after_enomem(void **state)
 {
-	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, -ENOMEM), -ENOMEM);
-	assert_string_equal(logged, "");
+	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, -ENOMEM), -EPERM);
+	assert_non_null(strstr(logged, "omits node 2"));
 }
 
 static void mount_is_allowed_if_provider_has_no_nodelist(void **state)
@@ -147,7 +145,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(mount_is_refused_if_nodelist_query_fails),
-		cmocka_unit_test(enomem_is_returned_without_a_log_message),
+		cmocka_unit_test(query_is_repeated_after_enomem),
 		cmocka_unit_test(mount_is_allowed_if_provider_has_no_nodelist),
 		cmocka_unit_test(mount_is_refused_if_nodelist_omits_a_former_member),
 		cmocka_unit_test(only_online_nodelist_change_may_readdress_or_remove_a_node),

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Admission of lockspaces and their disks. It runs while the filesystem is being mounted, so it
+ * uses only the block device, and it keeps no state.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/file.h"
+#include "lib/fs_claim.h"
+#include "lib/fs_location.h"
+#include "lib/gfs2_disk.h"
+#include "lib/patch_level.h"
+#include "lib/reserved_disks.h"
+#include "admit.h"
+#include "kmsg.h"
+#include "nodelist_check.h"
+
+#define RETRY_MS	50
+#define GFS2_FILE	"/sys/fs/gfs2/%s:%s/%s"
+
+/* Any error but a missing file counts as "yes", which leads to the stricter check. */
+static bool may_exist(const char *path)
+{
+	return !access(path, F_OK) || errno != ENOENT;
+}
+
+/* Sets @device to 0 if the lockspace does not belong to GFS2. */
+static int find_gfs2_device(const char *cluster, const char *name, dev_t *device)
+{
+	char path[PATH_MAX];
+
+	*device = 0;
+	snprintf(path, sizeof(path), GFS2_FILE, cluster, name, "id");
+	if (!may_exist(path) || file_read_devno(device, path))
+		return 0;
+	log_kmsg(LOG_ERR, "%s: cannot mount: cannot read %s", name, path);
+	return -EIO;
+}
+
+/* safety.rst, D5 */
+static int check_module(const char *name, const char *module)
+{
+	if (loaded_module_has_fixes(module))
+		return 0;
+	log_kmsg(LOG_ERR, "%s: cannot mount: the loaded %s module lacks fixes and can lose data; %s",
+		 name, module, FIXED_MODULES_REMEDY);
+	return -EPERM;
+}
+
+static int wait_until_member(const char *cluster, const char *name, dev_t device)
+{
+	char state[16], generation[24];
+	dev_t current;
+
+	for (bool logged = false;; logged = true) {
+		if (!file_read_line(state, sizeof(state), "/sys/cluster/%s/state", cluster) ||
+		    !strcmp(state, "leaving") || !strcmp(state, "evicted") || !strcmp(state, "left"))
+			break;
+		if (!strcmp(state, "member") ||
+		    (!strcmp(state, "suspended") &&
+		     file_read_line(generation, sizeof(generation), "/sys/cluster/%s/generation",
+				    cluster) && strcmp(generation, "0")))
+			return 0;
+		if (!logged)
+			log_kmsg(LOG_WARNING,
+				 "%s: the mount is waiting for this node to join the cluster \"%s\"; see \"vcsctl status\"",
+				 name, cluster);
+		poll(NULL, 0, RETRY_MS);
+		/* The kernel does not end this process if the mount is killed. */
+		if (find_gfs2_device(cluster, name, &current) || current != device)
+			return -EINTR;
+	}
+	log_kmsg(LOG_ERR,
+		 "%s: cannot mount: this node is not a member of the cluster \"%s\"; run \"vcsctl cluster up %s\"",
+		 name, cluster, cluster);
+	return -ENOTCONN;
+}
+
+/* Lockspaces recover after storage fencing, so that must cover what they protect. */
+static int check_storage_fencing(const char *cluster, const char *name, dev_t device)
+{
+	char reason[DISK_REASON_MAX], first_disk[PATH_MAX];
+
+	if (device) {
+		if (device_uses_only_cluster_disks(cluster, device, reason))
+			return 0;
+		log_kmsg(LOG_ERR, "%s: cannot mount: %s", name, reason);
+		return -EPERM;
+	}
+	/* The kernel does not show who uses a lockspace, so lvmlockd is known by its names. */
+	snprintf(first_disk, sizeof(first_disk), "/sys/cluster/%s/disks/0", cluster);
+	if (!strncmp(name, "lvm_", 4) || !may_exist(first_disk))
+		return 0;
+	log_kmsg(LOG_ERR,
+		 "%s: cannot join the lockspace: its disks are unknown, so reservations may not protect them; only GFS2 and lvmlockd can be used in a cluster with a disk list",
+		 name);
+	return -EPERM;
+}
+
+/*
+ * The core would reject the join anyway (safety.rst, D6), but could neither name the node nor allow
+ * for a claim that is about to end.
+ */
+static int wait_until_unclaimed(const char *cluster, const char *name)
+{
+	uint64_t end = now_ms() + CLAIM_GRACE_MS;
+	uint32_t nodeid;
+
+	while ((nodeid = fs_claim_find_holder(cluster, name)) && now_ms() < end)
+		poll(NULL, 0, RETRY_MS);
+	if (!nodeid)
+		return 0;
+	log_kmsg(LOG_ERR,
+		 "%s: cannot mount: node %u has exclusive use of it, as for fsck.gfs2 or lock_nolock; mount again when that has ended",
+		 name, nodeid);
+	return -EPERM;
+}
+
+int admit_lockspace(const char *cluster, const char *name)
+{
+	dev_t device;
+
+	return find_gfs2_device(cluster, name, &device) ?:
+	       check_module(name, "dlm") ?:
+	       (device ? check_module(name, "gfs2") : 0) ?:
+	       wait_until_member(cluster, name, device) ?:
+	       nodelist_verify_and_save(cluster, name) ?:
+	       check_storage_fencing(cluster, name, device) ?:
+	       (device ? wait_until_unclaimed(cluster, name) : 0);
+}
+
+int admit_confirmed_disk(const char *cluster, const char *name)
+{
+	char path[PATH_MAX], spectator[64];
+	dev_t device;
+
+	if (find_gfs2_device(cluster, name, &device) || !device)
+		return -EIO;
+	snprintf(path, sizeof(path), GFS2_FILE, cluster, name, "status");
+	if (file_read_value(spectator, sizeof(spectator), path, "Spectator:") &&
+	    strchr(spectator, '1'))
+		return 0;
+
+	const char *error = fs_location_add(device);
+
+	if (error)
+		log_kmsg(LOG_WARNING, "%s: cannot record the disk, so a copy may go unnoticed: %s",
+			 name, error);
+	return 0;
+}
+
+int admit_unconfirmed_disk(const char *cluster, const char *name)
+{
+	char path[DISK_PATH_MAX] = "DEVICE";
+	dev_t device;
+
+	if (find_gfs2_device(cluster, name, &device) || !device)
+		return -EIO;
+
+	const char *cause = fs_location_check(device);
+
+	if (!cause)
+		return admit_confirmed_disk(cluster, name);
+	disk_find_path(path, device);
+	log_kmsg(LOG_ERR,
+		 "%s: cannot mount: %s may be a copy: %s; mount the original, or run \"vcsctl fs moved %s\"",
+		 name, path, cause, path);
+	return -EMEDIUMTYPE;
+}
