@@ -190,10 +190,13 @@ static bool link_run(struct peer *peer, struct peer_link *link, bool tick)
 
 static void peer_take_submitted_locked(struct peer *peer)
 {
-	struct llist_node *first = llist_reverse_order(llist_del_all(&peer->submitted));
 	struct stream_msg *msg, *next;
+	LIST_HEAD(batch);
 
-	llist_for_each_entry_safe(msg, next, first, submission)
+	spin_lock_bh(&peer->submit_lock);
+	list_splice_init(&peer->submitted, &batch);
+	spin_unlock_bh(&peer->submit_lock);
+	list_for_each_entry_safe(msg, next, &batch, node)
 		stream_queue(&peer->stream, msg);
 }
 
@@ -235,7 +238,9 @@ static void peer_deliver(struct work_struct *work)
 
 void peer_send(struct peer *peer, struct stream_msg *msg)
 {
-	llist_add(&msg->submission, &peer->submitted);
+	spin_lock_bh(&peer->submit_lock);
+	list_add_tail(&msg->node, &peer->submitted);
+	spin_unlock_bh(&peer->submit_lock);
 	queue_work(peer->waker.queue, &peer->waker.work);
 }
 
@@ -320,6 +325,8 @@ struct peer *peer_create(const struct peer_context *context, u32 nodeid, u64 ses
 	peer->progress = jiffies;
 	INIT_WORK(&peer->waker.work, peer_run);
 	INIT_WORK(&peer->delivery, peer_deliver);
+	spin_lock_init(&peer->submit_lock);
+	INIT_LIST_HEAD(&peer->submitted);
 	mutex_init(&peer->lock);
 	stream_init(&peer->stream);
 	return peer;

@@ -3,8 +3,8 @@
 #ifndef VCS_DLM_PEER_H
 #define VCS_DLM_PEER_H
 
-#include <linux/llist.h>
 #include <linux/mutex.h>
+#include <linux/spinlock.h>
 #include <linux/vcs.h>
 
 #include "conn.h"
@@ -38,8 +38,10 @@ struct peer {
 	u64 session;
 	struct conn_waker waker;
 	struct work_struct delivery;
-	struct llist_head submitted;	/* messages that are not in @stream yet */
 	unsigned long flags;
+
+	spinlock_t submit_lock;		/* protects @submitted */
+	struct list_head submitted;	/* messages that are not in @stream yet */
 
 	struct mutex lock;		/* protects all fields below */
 	struct stream stream;

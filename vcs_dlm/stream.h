@@ -7,17 +7,13 @@
 #define VCS_DLM_STREAM_H
 
 #include <linux/list.h>
-#include <linux/llist.h>
 #include <linux/types.h>
-#include <uapi/linux/vcs.h>
+#include <linux/vcs.h>
 
 #define STREAM_MESSAGE_MAX	4096
 
 struct stream_msg {
-	union {
-		struct llist_node submission;	/* for the caller, until the message is queued */
-		struct list_head node;
-	};
+	struct list_head node;
 	union {
 		u32 nodeid;	/* the destination, until the message is queued */
 		u32 seq;

@@ -35,14 +35,6 @@ class ActiveLinksCorosyncNode(ActiveLinksNode, CorosyncNode):
     """The conventional stack, with the same corosync.conf."""
 
 
-def mount_and_write(cluster):
-    filesystem = gfs2.Gfs2(cluster)
-    filesystem.mkfs()
-    filesystem.mount()
-    filesystem.start_shared_writers()
-    return filesystem
-
-
 def wait_knet_links(lab):
     """Wait until corosync uses all links and can detect a link failure at its normal speed."""
     for host in lab.hosts.values():
@@ -61,7 +53,7 @@ def measure_link_fault(filesystem, fault, stack):
     start_time, since = lab.now(), lab.cursor()
     with fault(lab, 2, 0):
         lab.sleep(FAULT_SECONDS)
-    stall = max(filesystem.longest_stall(f'sharer{nodeid}', start_time) for nodeid in lab.nodeids)
+    stall = link_faults.longest_stall(filesystem, start_time)
     fenced = lab.events.find('^off', source='power', since=since)
     print(f'{stack}, {fault.__name__}: stall {stall:.2f} s, fenced: {"yes" if fenced else "no"}')
     return not fenced and stall < FAULT_SECONDS
@@ -71,8 +63,7 @@ def test_vcs_survives_a_link_fault(lab, fault):
     link_faults.add_bridges(lab)
     cluster = Cluster(lab, node_class=ActiveLinksNode if lab.provider is UserbridgeNode else None)
     cluster.form()
-    gfs2.start_dlmd(cluster)
-    assert measure_link_fault(mount_and_write(cluster), fault, lab.provider.PROVIDER)
+    assert measure_link_fault(link_faults.mount_and_write(cluster), fault, lab.provider.PROVIDER)
 
 
 @pytest.mark.lab(providers=[], software=CorosyncNode.SOFTWARE)
@@ -83,7 +74,10 @@ def test_measure_link_fault_stall_of_dlm_controld_with_sctp(lab, fault):
     cluster.parallel(CorosyncNode.join)
     cluster.wait_members(lab.nodeids)
     cluster.parallel(lambda node: node.start_dlm_controld('sctp'))
-    filesystem = mount_and_write(cluster)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount()
+    filesystem.start_shared_writers()
     # Each of the DLM's SCTP associations must have a path on each link.
     associations = lab.hosts[1].read('/proc/net/sctp/assocs')
     assert all(address in associations for address in lab.hosts[2].addresses), associations
