@@ -139,7 +139,8 @@ void stream_destroy(struct stream *stream)
 {
 	struct stream_msg *msg, *next;
 
-	list_splice_init(&stream->undelivered, &stream->unacked);
+	list_for_each_entry_safe(msg, next, &stream->undelivered, node)
+		kfree(msg);
 	list_for_each_entry_safe(msg, next, &stream->unacked, node)
 		kfree(msg);
 }

@@ -85,7 +85,7 @@ static bool read_wire(struct kunit *test, struct wire *wire, struct end *to, siz
 
 	wire->arrived = min(wire->len, wire->arrived + len);
 	done = stream_read(&to->stream, wire->data, wire->arrived, &progress);
-	KUNIT_ASSERT_GE(test, done, 0);
+	KUNIT_ASSERT_GT(test, done, -1);
 	wire->len -= done;
 	wire->arrived -= done;
 	memmove(wire->data, wire->data + done, wire->len);
