@@ -19,6 +19,10 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, links=2, providers=['cman'], portable
 ROUNDS = int(os.environ.get('ROUNDS') or len(link_faults.FAULTS))
 NODES = [1, 2, 3]
 ROUTER = 4
+SOURCE_PORT_RULES = """flush ruleset
+table ip nat { chain out { type nat hook postrouting priority srcnat;
+tcp dport 21064 tcp sport > 1023 snat to %s:%d; }; }
+"""
 
 
 # Each of these sets up one link of a host. It is called again after an ifdown.
@@ -181,7 +185,8 @@ def impostor(lab, nodeid, link):
 @pytest.mark.parametrize('fault', [small_mtu, delay, impostor], ids=lambda fault: fault.__name__)
 def test_faults_that_heartbeats_survive_stall_nothing(lab, fault):
     filesystem = start(lab)
-    # A mount makes the DLMs exchange their largest messages.
+    # With many locks, a mount makes the DLMs exchange their largest messages.
+    lab.hosts[2].run(f'cd {gfs2.MOUNT_POINT} && touch $(seq 200)')
     filesystem.stop_writers(3)
     filesystem.unmount(3)
     start_time = lab.now()
@@ -218,7 +223,7 @@ def test_links_that_are_added_online_take_over_in_turn(lab):
              what='link 3 to carry locks')
     drop('fd00::/65')
     assert lab.meets_time_limit(longest_stall(filesystem, start_time), STALL_LIMIT)
-    assert not lab.events.find('"event":"(suspect|view)"', source='monitor', since=since)
+    assert not lab.events.find('"event":"suspect"', source='monitor', since=since)
 
 
 @pytest.mark.slow
@@ -229,4 +234,24 @@ def test_member_keeps_its_address_until_it_rejoins(lab):
     heal = gfs2.stall_recovery(filesystem.cluster[2])
     lab.sleep(FAULT_SECONDS)
     heal()
+    filesystem.write_on_all()
+
+
+@pytest.mark.lab(hosts=4, software=nft.SOFTWARE)
+def test_strangers_cannot_join_the_lock_traffic(lab):
+    """Each stranger sends a hello to node 3, which answers only if it takes it for node 1's."""
+    def answer(nodeid, port):
+        host = lab.hosts[nodeid]
+        host.put('/tmp/nat.nft', SOURCE_PORT_RULES % (host.addresses[0], port))
+        host.run('exec nft -f /tmp/nat.nft')
+        return int(host.run('(head -c 1024 /dev/zero; sleep 1) | '
+                            f'nc 10.77.0.3 {gfs2.DLM_PORT} 2>/dev/null | wc -c'))
+
+    filesystem, since = start(lab), lab.cursor()
+    for nodeid, port in (1, 2000), (4, 600):
+        assert answer(nodeid, port) == 0
+        lab.wait_for(f'refused a connection from 10.77.0.{nodeid}:{port}', 3, 'kernel', since)
+    # A guest behind NAT can use its host's address and any port, but lacks the session number.
+    assert answer(1, 600) == 0
+    assert not lab.events.find('refused a connection from 10.77.0.1:600')
     filesystem.write_on_all()

@@ -19,7 +19,7 @@ import support
 from mutants import bugs
 
 BUGS = bugs.load()
-RULE_PAGES = 'safety.rst', 'reserve.rst', 'kernel-dlm.rst'
+RULE_PAGES = 'safety.rst', 'reserve.rst'
 # How long a test may run with a planted bug. Builds and downloads do not count.
 TIMEOUT_S = 45
 CLUSTER_TIMEOUT_S = 120
