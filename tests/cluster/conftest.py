@@ -37,6 +37,8 @@ VARIANTS = {
 }
 # These variants exist only for tests that use the DLM.
 DLM_VARIANTS = ('trixie', 'newest', UML_SMP)
+# Lockdep and KASAN cost 2.5 times as much, so the release tier repeats only one test in this many.
+DEBUG_SAMPLE = 8
 
 # Real-time tests fail if they lack CPU time. Each xdist group runs on a single worker, so the
 # number of groups limits how many of these tests run at once. There is one worker for each CPU.
@@ -119,15 +121,16 @@ def configurations(node):
              if (changed := apply_variant(needs, variant, *limits))})
 
 
-def select_by_tier(node, available, tier):
+def select_by_tier(node, available):
     """Return {ID: its tier, or None for the tier of the test} of what the tiers run."""
     default = next(iter(available))
-    # Lockdep and KASAN cost little in virtual time, so the release tier runs each case with them.
-    if tier == 'release' and 'debug' in available and available[default].needs.mode == 'virtual':
-        default = 'debug'
     also = {name: tier for tier, names in merge_markers(node, 'also').items() for name in names}
     if unknown := also.keys() - available.keys():
         raise ValueError(f'{node.nodeid}: "also" names {unknown}, not one of {list(available)}')
+    # Hash the name, so that adding or selecting other tests does not change the sample.
+    if ('debug' in available and available[default].needs.mode == 'virtual' and
+            zlib.crc32(node.name.encode()) % DEBUG_SAMPLE == 0):
+        also.setdefault('debug', 'release')
     return also | {default: None} | ({'reverted': 'release'} if 'reverted' in available else {})
 
 
@@ -141,7 +144,7 @@ def select(node, available, config):
                 if configuration.variant == option.variant and
                 option.provider in (None, configuration.provider)}
     if option.tier:
-        return select_by_tier(node, available, option.tier)
+        return select_by_tier(node, available)
     return {next(iter(available)): None} | named
 
 
