@@ -375,7 +375,7 @@ def format_lock_rate_table(rows):
     for key, text in LOCK_ROWS:
         ours, theirs = (median(runs, key) for runs in sides)
         body.append([text, f'{ours:.0f}', f'{theirs:.0f}', f'{ours / theirs:.2f}'])
-    return results.rst_table(['median locks per second', 'vcs-dlmd', 'dlm_controld', 'ratio'], body)
+    return results.rst_table(['median locks per second', 'vcs_dlm', 'dlm_controld', 'ratio'], body)
 
 
 def format_starvation_table(rows):

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """A node on which GFS2 finds an error panics and is fenced (safety.rst, D2)."""
 
-import signal
 import struct
 
 import pytest
@@ -136,14 +135,14 @@ def test_error_during_another_nodes_journal_replay_loses_no_write(lab):
 @pytest.mark.slow
 def test_error_during_another_nodes_mount_loses_no_write(lab):
     cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    filesystem = gfs2.start_with_peer(cluster, 1, 2, peer=3)
     filesystem.start_per_node_writers(1, 2)
 
     # Node 2 stops its lockspace for the mount, and waits for node 1.
-    resume = gfs2.stall_recovery(cluster[1])
+    resume, since = gfs2.stall_recovery(cluster[1]), lab.cursor()
     mount = filesystem.start_mount(3)
-    gfs2.wait_reported(cluster[2], 'listener list', gfs2.stall_cause_pattern(cluster[1]))
-    since = lab.cursor()
+    cluster[2].wait_kernel_message('add member 3', since)
+    gfs2.wait_reported(cluster[2], 'listener list', 'tcp:1')
     gfs2.inject_error(lab.hosts[2])
     lab.hosts[2].wait_exit()
     resume()
@@ -154,7 +153,8 @@ def test_error_during_another_nodes_mount_loses_no_write(lab):
     filesystem.wait_writes('own1')
     filesystem.write_on_all([1, 3])
     filesystem.verify_synced_writes(3)
-    filesystem.finish(1, 3)
+    filesystem.stop_writers(1)
+    filesystem.unmount(1, 3)
 
 
 @pytest.mark.slow
@@ -239,80 +239,65 @@ def test_disk_error_in_the_first_mount_leaves_no_journal_dirty(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
+@pytest.mark.lab(hosts=5, portable=False)
 def test_disk_error_in_the_mount_after_a_spectator_mount_leaves_no_journal_dirty(lab):
     """A spectator joins the lockspace first, but leaves the replay to the next mount."""
     filesystem = restart_with_dirty_journals(Cluster(lab))
     since = lab.cursor()
-    filesystem.start_mount(2, 'spectator')
+    spectator = filesystem.start_mount(2, 'spectator')
     filesystem.cluster[2].wait_kernel_message('Waiting for a non-spectator', since)
     check_disk_error_in_first_mount(filesystem)
-    assert not lab.events.find('Replaying journal', source='kernel', since=since)
+    spectator.result()
+    assert filesystem.verify_synced_writes(2) == 2
 
 
 @pytest.mark.slow
-@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
-def test_first_mount_is_refused_if_its_disk_fails_during_the_replay(lab):
+@pytest.mark.lab(hosts=5, portable=False)
+def test_journal_stays_dirty_if_one_write_of_its_replay_fails(lab):
+    """The disk would accept the log header that marks the journal as clean."""
     filesystem = restart_with_dirty_journals(Cluster(lab))
-    lab.hosts[1].allow('I/O error')
+    gfs2.expect_panic(lab.hosts[1])
     since = lab.cursor()
-    mount = start_first_mount(filesystem)
+    start_first_mount(filesystem)
     lab.disk.block(1)
     lab.disk.release(1)
-    filesystem.cluster[1].wait_kernel_message('cannot mount: .*disk write failed', since)
-    assert mount.wait() != 0
-
+    while lab.disk.held_writes(1):
+        pass
     lab.disk.unblock(1)
-    filesystem.mount(1)
-    assert filesystem.verify_synced_writes(1) == 2
+    wait_panicked_and_fenced(filesystem.cluster, 1, since)
+
+    filesystem.mount(3)
+    assert filesystem.verify_synced_writes(3) == 2
 
 
 @pytest.mark.slow
-@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
-def test_first_mount_is_refused_if_the_daemon_lacks_resources_for_the_replay(lab):
-    filesystem = restart_with_dirty_journals(Cluster(lab))
-    lab.disk.release(1)
-    lab.hosts[1].run('echo 0 >/proc/sys/fs/aio-max-nr')
-    since = lab.cursor()
-    assert filesystem.start_mount(1).wait() != 0
-    filesystem.cluster[1].wait_kernel_message('cannot mount: .*fs.aio-max-nr', since)
-
-    lab.hosts[1].run('echo 65536 >/proc/sys/fs/aio-max-nr')
-    filesystem.mount(1)
-    assert filesystem.verify_synced_writes(1) == 2
-
-
-@pytest.mark.slow
-@pytest.mark.lab(any_manager=False, portable=False)
-def test_node_that_becomes_the_first_mounter_waits_until_the_replay_succeeds(lab):
+@pytest.mark.lab(portable=False)
+def test_node_that_becomes_the_first_mounter_and_cannot_write_loses_no_journal(lab):
     """The only mounted node fails while node 3 is in the lockspace but has no journal yet."""
-    cluster = Cluster(lab)
+    cluster = Cluster(lab, votes={2: 3})
     filesystem = gfs2.Gfs2(cluster).start(1)
     filesystem.create_file_only_in_journal(1)
     since = lab.cursor()
-    mount = filesystem.start_mount(3)
-    cluster[3].wait_kernel_message('dlm: gfs: join complete', since)
-    lab.hosts[3].allow('I/O error')
+    filesystem.start_mount(3)
+    cluster[3].wait_kernel_message(r'dlm_recover \d+ generation \d+ done', since)
+    gfs2.expect_panic(lab.hosts[3])
     lab.disk.block(3)
     lab.hosts[1].kill()
-    gfs2.wait_fault_reported([cluster[3]], 'no-replay:3', lab.now() + 20)
+    wait_panicked_and_fenced(cluster, 3, since)
 
-    lab.disk.unblock(3)
-    mount.result()
-    assert filesystem.verify_synced_writes(3) == 1
-    assert not lab.events.find('Replaying journal', source='kernel', since=since)
+    filesystem.mount(2)
+    assert filesystem.verify_synced_writes(2) == 1
 
 
 @pytest.mark.slow
-@pytest.mark.lab(hosts=5, any_manager=False, portable=False)
-@pytest.mark.parametrize('fault', ['reload', 'crash'])
+@pytest.mark.lab(hosts=5, portable=False)
+@pytest.mark.parametrize('fault', ['slow-disk', 'panic'])
 def test_no_node_mounts_while_the_first_replay_is_in_flight(lab, fault):
     filesystem = restart_with_dirty_journals(Cluster(lab))
     start_first_mount(filesystem)
     mount = filesystem.start_mount(3)
-    if fault == 'crash':
-        lab.hosts[1].expect_exit()
-    filesystem.cluster[1].dlmd.kill(signal.SIGKILL if fault == 'crash' else signal.SIGHUP)
+    if fault == 'panic':
+        gfs2.inject_error(lab.hosts[1])
     # The mount must not complete, so there is no event to wait for.
     lab.sleep(3)
     assert mount.running

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """fsfreeze or a hung disk overlaps the journal recovery after a node failure."""
 
-import signal
-
 import pytest
 
 from lab import nbdlog
@@ -22,13 +20,6 @@ THAW = f'exec fsfreeze --unfreeze {gfs2.MOUNT_POINT}'
 
 def create_cluster(lab, votes=None):
     return Cluster(lab, votes=votes, options=f'callback_timeout={CALLBACK_TIMEOUT}')
-
-
-def start_cluster(lab, votes):
-    cluster = create_cluster(lab, votes)
-    cluster.form()
-    gfs2.start_dlmd(cluster)
-    return cluster
 
 
 def start_and_mount_gfs2(lab, *nodeids, votes=None):
@@ -95,7 +86,9 @@ def test_freeze_on_the_replaying_node_completes(lab):
 @pytest.mark.lab(fix='freeze-glock-twice')
 def test_freeze_that_finds_a_dirty_journal_tries_again(lab):
     """Node 1 has cached the glocks of the journals, so it examines them during the replay."""
-    filesystem, host = gfs2.Gfs2(start_cluster(lab, None)), lab.hosts[1]
+    filesystem, host = gfs2.Gfs2(create_cluster(lab)), lab.hosts[1]
+    filesystem.cluster.form()
+    gfs2.start_dlmd(filesystem.cluster)
     filesystem.mkfs()
     journal = gfs2.find_journals(lab.disk)[1]
     filesystem.mount(1, 3)
@@ -159,11 +152,7 @@ def test_replay_on_a_hung_disk_is_reported_and_causes_no_eviction(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=5)
-def test_replay_by_dlmd_on_a_hung_disk_causes_no_eviction(lab):
-    """After the second node failure, vcs-dlmd replays the journals itself and hangs on the disk.
-
-    The daemon therefore cannot stop the lockspace when a third node fails.
-    """
+def test_further_failures_during_a_replay_on_a_hung_disk_cause_no_eviction(lab):
     filesystem = gfs2.Gfs2(create_cluster(lab, votes={1: 4, 2: 4}))
     filesystem.start(1, 2, 3, journals=5)
     # Nodes 4 and 5 mount read-only, so they cannot replay the journal.
@@ -174,9 +163,8 @@ def test_replay_by_dlmd_on_a_hung_disk_causes_no_eviction(lab):
     for nodeid in 1, 2:
         lab.disk.hold(nodeid)
     lab.wait_for('Replaying journal', None, 'kernel', since)
-    replayer = wait_for_replaying_node(lab, since)
     lab.hosts[4].kill()
-    lab.poll(lambda: lab.disk.held_writes(3 - replayer), what='a daemon to replay the journal')
+    lab.wait_for('remove member 4', None, 'kernel', since)
     lab.hosts[5].kill()
 
     lab.sleep(3 * CALLBACK_TIMEOUT)
@@ -189,11 +177,7 @@ def test_replay_by_dlmd_on_a_hung_disk_causes_no_eviction(lab):
 
 
 def statfs_offset(filesystem):
-    """Return the disk offset of the statfs inode.
-
-    GFS2 writes this inode during a journal replay, but vcs-dlmd does not. Delaying writes to the
-    inode therefore blocks only GFS2's replay.
-    """
+    """Return the disk offset of the statfs inode, which GFS2 writes near the end of a replay."""
     return BLOCK_BYTES * int(filesystem.lab.hosts[1].run(
         f'set -e; mkdir /tmp/meta; mount -t gfs2meta {filesystem.mount_point} /tmp/meta; '
         'stat -c %i /tmp/meta/statfs; umount /tmp/meta'))
@@ -201,16 +185,11 @@ def statfs_offset(filesystem):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-def test_second_dlm_recovery_waits_for_a_running_gfs2_replay(lab):
-    """Restarting the DLM during GFS2's replay could make GFS2 lose track of the journal.
-
-    A later replay of that journal would then overwrite newer changes.
-    """
+def test_locks_stay_blocked_if_a_second_recovery_overtakes_a_replay(lab):
+    """If GFS2 lost track of the dirty journal, a later replay would overwrite newer changes."""
     filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 2, 2: 2})).start(1, 2, 3, journals=4)
     # Node 4 mounts read-only, so it cannot replay the journal.
     filesystem.start_mount(4, 'ro').result(120)
-    # The kernel log can lose messages, so the daemons must not depend on it.
-    lab.run_on_all('rm /dev/kmsg', [1, 2])
     statfs = statfs_offset(filesystem)
     since = lab.cursor()
     fail_node_3(filesystem)
@@ -221,28 +200,29 @@ def test_second_dlm_recovery_waits_for_a_running_gfs2_replay(lab):
 
     since = lab.cursor()
     lab.hosts[4].kill()
-    lab.wait_for(r'replayed \d+ journal', replayer, 'dlmd', since)
+    lab.disk.release(3 - replayer)
+    writer = filesystem.start_writer(3 - replayer, 'later', 'of3/later', count=20)
+    lab.wait_for(r'dlm_recover \d+ generation \d+ done', replayer, 'kernel', since)
     gfs2.wait_fault_reported(filesystem.cluster.select([3 - replayer, replayer]),
-                             f'replay:{replayer}', lab.now() + REPORT_SECONDS)
-    assert not filesystem.cluster[replayer].find_kernel_messages(r'dlm_recover \d+$', since)
+                             f'disk:{replayer}', lab.now() + REPORT_SECONDS)
+    lab.sleep(2)
+    assert not filesystem.synced_writes('later')
 
-    for nodeid in 1, 2:
-        lab.disk.release(nodeid)
-    filesystem.write_on_all([1, 2])
-    filesystem.verify_synced_writes(1)
+    lab.disk.release(replayer)
+    writer.result()
     gfs2.wait_reported(filesystem.cluster[3 - replayer], 'status', 'waiting for +nothing')
+    # The first mount replays every journal that is still dirty.
+    filesystem.unmount(1, 2)
+    filesystem.mount(1)
+    assert filesystem.verify_synced_writes(1) == 21
     assert fence_targets(lab) == {3, 4}
 
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-def test_freeze_during_a_slow_replay_of_another_filesystem_causes_no_eviction(lab):
-    """A freeze that waits for the replay of another filesystem looks like a deadlock.
-
-    In both cases, the disk of the frozen filesystem is idle.
-    """
-    cluster = start_cluster(lab, votes={2: 5})
-    frozen, slow = gfs2.make_two_filesystems(cluster)
+def test_freeze_does_not_wait_for_a_slow_replay_of_another_filesystem(lab):
+    cluster = create_cluster(lab, votes={2: 5})
+    frozen, slow = gfs2.start_with_two_filesystems(cluster)
     frozen.mount(*lab.nodeids)
     slow.mount(1, 3)
     statfs = lab.disk.size // 2 + statfs_offset(slow)
@@ -252,56 +232,12 @@ def test_freeze_during_a_slow_replay_of_another_filesystem_causes_no_eviction(la
     fail_node_3(frozen)
     lab.disk.hold(1, statfs, BLOCK_BYTES)
     cluster[1].wait_kernel_message('gfs: remove member 3', since)
-    lab.hosts[4].kill()
-    lab.wait_for(r'gfs: replayed \d+ journal', 1, 'dlmd', since)
-    freeze = lab.hosts[1].start(FREEZE)
+    cluster.kill_and_wait_fenced(4)
+    lab.hosts[1].start(FREEZE).result(RECOVERY_SECONDS)
     lab.sleep(CALLBACK_TIMEOUT + 2 * REPORT_SECONDS)
-    assert lab.disk.held_writes(1) and freeze.running
+    assert lab.disk.held_writes(1)
 
     lab.disk.release(1)
-    freeze.result()
     lab.hosts[1].run(THAW)
     assert frozen.verify_synced_writes(2) == slow.verify_synced_writes(1) == 1
     assert fence_targets(lab) == {3, 4}
-
-
-@pytest.mark.slow
-@pytest.mark.lab(hosts=4)
-@pytest.mark.parametrize('peer_can_replay', [True, False])
-def test_dlmd_that_cannot_replay_stops_waiting_once_gfs2_resumed_on_a_peer(lab, peer_can_replay):
-    """Another node fails while one vcs-dlmd still waits for GFS2 to finish the first recovery.
-
-    The waiting daemon runs on the node that replayed the first journal. The other daemons already
-    know that GFS2 has resumed, because a message woke them before the stop() callback.
-    """
-    cluster = Cluster(lab, votes={1: 2, 2: 2, 4: 2})
-    filesystem = gfs2.Gfs2(cluster).start(journals=4)
-    survivors = [1, 2, 4]
-    since = lab.cursor()
-    fail_node_3(filesystem)
-    for nodeid in survivors:
-        lab.disk.hold(nodeid)
-    replayer = wait_for_replaying_node(lab, since)
-    peer, victim = (nodeid for nodeid in survivors if nodeid != replayer)
-    gfs2.wait_reported(cluster[replayer], 'listener list', 'journals')
-    # Stop the daemon while it is idle. Otherwise, it would later resume in the middle of its event
-    # loop, and see that GFS2 has resumed before it gets the stop() callback.
-    lab.sleep(1)
-    cluster[replayer].dlmd.kill(signal.SIGSTOP)
-    for nodeid in survivors:
-        lab.disk.release(nodeid)
-    gfs2.wait_reported(cluster[peer], 'status', 'waiting for +nothing')
-    filesystem.hide_device(replayer, *([] if peer_can_replay else [peer]))
-    filesystem.create_file_only_in_journal(victim)
-
-    since = lab.cursor()
-    lab.hosts[victim].kill()
-    cluster.wait_members(sorted([replayer, peer]))
-    cluster[replayer].dlmd.kill(signal.SIGCONT)
-    lab.wait_for('cannot replay the journals on this node', replayer, 'dlmd', since)
-    lab.wait_for(r'replayed \d+ journal' if peer_can_replay else 'cannot replay', peer, 'dlmd',
-                 since)
-    gfs2.wait_reported(cluster[replayer], 'status', 'waiting for +nothing')
-    filesystem.write_on_all([replayer, peer])
-    filesystem.verify_synced_writes(replayer)
-    assert fence_targets(lab) == {3, victim}

@@ -71,21 +71,6 @@ def test_no_node_takes_over_a_journal_while_its_log_header_is_in_flight(lab):
     verify_after_replay_of_all_journals(filesystem, 3)
 
 
-@pytest.mark.slow
-def test_node_that_cannot_open_the_disk_warns_and_does_not_block_the_next_mount(lab):
-    filesystem, replayer, other = delay_marking_journal_clean(lab)
-    since = lab.cursor()
-    filesystem.hide_device(other)
-    lab.disk.release(replayer)
-    lab.wait_for('cannot verify on this node that the replayed journals are marked clean: '
-                 'cannot open the disk', other, 'dlmd', since)
-
-    filesystem.rejoin(3)
-    start_writer_in_replayed_directory(filesystem, 3).result()
-    filesystem.unmount(1, 2)
-    verify_after_replay_of_all_journals(filesystem, 3)
-
-
 @pytest.mark.lab(fix='marks-a-journal-clean')
 def test_gfs2_resumes_only_after_the_journal_is_marked_clean(lab):
     filesystem, replayer, other = delay_marking_journal_clean(lab)

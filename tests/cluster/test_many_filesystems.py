@@ -26,7 +26,7 @@ def test_ten_filesystems_recover_within_the_time_limit(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**filesystems.needs(5), **CMAN_ONLY)
 def test_journal_replays_are_spread_over_the_survivors(lab):
-    """Node 1 is the preferred replayer of filesystems 4 and 5, but mounts number 5 read-only."""
+    """Node 1 is the preferred replayer of filesystems 2, 3 and 5, but mounts 5 read-only."""
     mounts = Filesystems(Cluster(lab), 5).mkfs()
     mounts.join()
     mounts.mount()
@@ -42,7 +42,7 @@ def test_journal_replays_are_spread_over_the_survivors(lab):
     # in real time another node may win.
     if lab.mode == 'virtual':
         assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
-                [(1, 2), (2, 2), (3, 2), (4, 1), (5, 2)])
+                [(1, 2), (2, 1), (3, 1), (4, 2), (5, 2)])
     assert lab.meets_time_limit(lab.now() - failure, 1.5), \
         'a survivor waited for GFS2 to retry a busy journal'
     mounts.verify_synced_writes(1)
@@ -61,7 +61,7 @@ def dlmd_wakeups_per_second(node):
 @pytest.mark.slow
 @pytest.mark.lab(**filesystems.needs(10) | {'disk_log': True}, **CMAN_ONLY)
 def test_blocked_filesystems_do_not_make_dlmd_busy_poll(lab):
-    """vcs-dlmd has the highest priority, so busy polling could starve the kernel's recovery."""
+    """Busy polling could starve the kernel's recovery."""
     cluster = Cluster(lab)
     mounts = Filesystems(cluster, 10).mkfs()
     mounts.join()
@@ -136,18 +136,21 @@ def test_random_failures_lose_no_synced_write(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, **CMAN_ONLY)
-def test_first_mount_does_not_wait_for_the_replay_delay(lab):
-    """Node 1 fails while node 3 is mounting, so node 3 becomes the first mounter.
-
-    If that mount waited for the replay delay, a recovery that began meanwhile could make the next
-    mount hang.
-    """
+@pytest.mark.parametrize('first', [2, 3])
+def test_replay_delay_does_not_block_two_mounts_when_the_only_mounted_node_fails(lab, first):
+    """One of the mounting nodes becomes the first mounter. Node 3 has the replay delay."""
     cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster).start(1)
-    since = lab.cursor()
-    mount = filesystem.start_mount(3)
-    cluster[3].wait_kernel_message('dlm: gfs: join complete', since)
+    filesystem, other = gfs2.start_with_two_filesystems(cluster)
+    other.mount(2, 3)
+    filesystem.mount(1)
+    filesystem.create_file_only_in_journal(1)
+    since, mounts = lab.cursor(), []
+    for nodeid in first, 5 - first:
+        mounts.append(filesystem.start_mount(nodeid))
+        cluster[nodeid].wait_kernel_message(r'gfs: dlm_recover \d+ generation \d+ done', since)
     lab.hosts[1].kill()
-    mount.result()
-    assert lab.events.find('first mount done', 3, 'kernel', since)
-    assert not lab.events.find('control_first_done wait', 3, 'kernel', since)
+    for mount in mounts:
+        mount.result(10)
+    assert len(lab.events.find('first mount done', None, 'kernel', since)) == 1
+    assert filesystem.verify_synced_writes(3) == 1
+    filesystem.write_on_all([2, 3])

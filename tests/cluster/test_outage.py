@@ -68,8 +68,7 @@ def test_gfs2_survives_a_switch_restart_with_ports_coming_up_one_by_one(lab):
 
     filesystem.write_on_all()
     assert_no_node_failed(cluster, since)
-    # If a DLM connection were still stalled, the unmount would take three minutes and time out.
-    filesystem.unmount(timeout=100)
+    filesystem.unmount(timeout=10)
     cluster.leave()
 
 

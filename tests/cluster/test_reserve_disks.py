@@ -61,7 +61,7 @@ def test_added_disk_can_be_mounted_and_is_included_in_fences(lab):
     cluster, host = start_with_disks(lab, [1], filesystems=2), lab.hosts[1]
     cluster.start_dlmd()
     host.run(f'! mount -t gfs2 {DISK_2} /mnt')
-    lab.wait_for(f'run "vcsctl disk add lab {cluster.san.wwid(2)}"', 1, 'dlmd')
+    lab.wait_for(f'run "vcsctl disk add lab {cluster.san.wwid(2)}"', 1, 'kernel')
     output = host.run(f'vcsctl disk add {DISK_2} && vcsctl disk list', 40)
     assert f'{cluster.san.wwid(2)}  active  sdb, sdd' in output
     cluster.wait_unfence(cluster.nodeids, '^complete.*on 2 disks through 4 paths$')

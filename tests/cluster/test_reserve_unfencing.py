@@ -94,7 +94,7 @@ def test_disks_are_not_reserved_while_a_member_has_no_key(lab):
     cluster.down(1, 2)
     lab.hosts[1].run('sed -i /^disk/d /etc/vcs/lab.conf; vcsctl cluster up lab')
     lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk1 /mnt')
-    lab.wait_for('configuration lists no disks', 1, 'dlmd')
+    lab.wait_for('configuration lists no disks', 1, 'kernel')
     cluster.down(3)
     cluster.up(2)
     cluster.wait_unfence([2], '^pending.*node 1 has no reservation key')

@@ -140,6 +140,11 @@ class Cluster:
         """Return the event in which the power switch reports the node off."""
         return self.lab.wait_for(f'off {nodeid} replied ok', None, 'power', since, timeout)
 
+    def kill_and_wait_fenced(self, nodeid):
+        since = self.lab.cursor()
+        self[nodeid].host.kill()
+        self.wait_fenced(nodeid, since)
+
     def wait_replay(self, nodeid, since, timeout=60):
         """Return (event, recovering node, transactions) of a journal replay."""
         event = self.lab.wait_for(

@@ -72,7 +72,10 @@ def start_dlmd(cluster, *nodeids):
 
 
 def stall_recovery(node):
-    """Stall the next recovery by blocking a node's DLM traffic. Return a function to end it."""
+    """Stall the next recovery by blocking a node's DLM traffic. Return a function to end it.
+
+    The first mount of this node would fail without causing a recovery; see start_with_peer().
+    """
     lab = node.lab
     lab.network.block_port(DLM_PORT, *(pair for other in lab.nodeids if other != node.nodeid
                                        for pair in ((node.nodeid, other), (other, node.nodeid))))
@@ -176,6 +179,13 @@ class Gfs2:
     def mount(self, *nodeids):
         for nodeid in nodeids or self.cluster.nodeids:
             self.start_mount(nodeid).result(120)
+
+    def assert_mount_fails(self, nodeid, message, source='kernel'):
+        """Verify that a mount fails within ten seconds, with a message that matches a pattern."""
+        since = self.lab.cursor()
+        if not self.start_mount(nodeid).wait(10):
+            raise CheckFailed(f'node {nodeid} has mounted')
+        self.lab.wait_for(message, nodeid, source, since)
 
     def start_unmount(self, nodeid):
         return self.lab.hosts[nodeid].start(f'exec umount {self.mount_point}')
@@ -302,3 +312,22 @@ def make_two_filesystems(cluster):
     for filesystem in filesystems:
         filesystem.mkfs(4, '-r 32')
     return filesystems
+
+
+def start_with_two_filesystems(cluster):
+    """Form the cluster, start vcs-dlmd, and return the result of make_two_filesystems()."""
+    cluster.form()
+    start_dlmd(cluster)
+    return make_two_filesystems(cluster)
+
+
+def start_with_peer(cluster, *nodeids, peer):
+    """Mount a new filesystem on these nodes and return it. The node `peer` mounts another one.
+
+    That connects the DLM of the peer to the others. If its connections then stall, its next mount
+    still joins the lockspace, and stalls the recovery for ten seconds.
+    """
+    filesystem, other = start_with_two_filesystems(cluster)
+    filesystem.mount(*nodeids)
+    other.mount(peer)
+    return filesystem

@@ -16,7 +16,7 @@ WITH_PATH = 'PATH=$PATH:/usr/local/bin; exec'
 def apply_load(lab, victim, peer, path, load, seconds):
     """Occupy all CPUs of the victim host while it shares a file with a peer.
 
-    Both hosts take POSIX locks on the file, which keeps the victim's vcs-dlmd busy. Returns one of
+    Both hosts take POSIX locks on the file, so the peer depends on the victim. Returns one of
     OUTCOMES.
     """
     def read_daemon_pids():

@@ -22,7 +22,7 @@ STEPS = (
     ('suspected', 'missed heartbeats', r'^suspect()$'),
     ('new view', 'agreement of all survivors', r'^view()$'),
     ('fenced', 'the fence agent', r'^fence-complete()$'),
-    ('DLM recovery starts', 'all nodes to stop, and vcs-dlmd', r'dlm: (\w+): dlm_recover \d+$'),
+    ('DLM recovery starts', 'all nodes to stop', r'dlm: (\w+): dlm_recover \d+$'),
     ('DLM recovery ends', 'sleeps in the DLM', DLM_RECOVERED),
     ('journal replayed', 'the disk', JOURNAL_REPLAYED),
 )
