@@ -20,6 +20,7 @@
 #include <net/net_namespace.h>
 
 #include "admit.h"
+#include "configfs.h"
 #include "lockspace.h"
 #include "nodes.h"
 #include "plock.h"
@@ -47,6 +48,7 @@ struct lockspace {
 	char name[DLM_LOCKSPACE_LEN + 1];
 	u32 local_nodeid;
 	struct plocks plocks;
+	struct configfs_space configfs;
 	struct completion joined;		/* the first finish(), or ended() */
 	int end_error;				/* from ended() */
 
@@ -129,6 +131,7 @@ static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_c
 {
 	struct lockspace *ls = to_lockspace(listener);
 
+	configfs_space_update(&ls->configfs, change);
 	mutex_lock(&ls->lock);
 	ls->change = (struct dlm_manager_change) {
 		.cookie = change->id.seq,
@@ -264,7 +267,7 @@ static int lockspace_wait_until_joined(struct lockspace *ls)
 	if (ret < 0)
 		return -EINTR;
 	ret = READ_ONCE(ls->end_error);
-	return ret ? nodes_explain_rejection(ls->name, ret) : 0;
+	return ret ? nodes_explain_rejection(ls->name, ret) : configfs_space_wait(&ls->configfs);
 }
 
 int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, u32 local_nodeid,
@@ -285,6 +288,7 @@ int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, 
 	ls->local_nodeid = local_nodeid;
 	strscpy(ls->name, name, sizeof(ls->name));
 	plocks_init(&ls->plocks, &ls->listener, local_nodeid);
+	configfs_space_init(&ls->configfs, ls->name);
 	init_completion(&ls->joined);
 	mutex_init(&ls->lock);
 	atomic_inc(&nr_lockspaces);
@@ -331,6 +335,7 @@ void lockspace_release(void *data)
 	struct lockspace *ls = data;
 
 	atomic_dec(&nr_lockspaces);
+	configfs_space_destroy(&ls->configfs);
 	plocks_destroy(&ls->plocks);
 	mutex_destroy(&ls->lock);
 	kvfree(ls);

@@ -13,16 +13,18 @@
 #include <vcs_version.h>
 
 #include "admit.h"
+#include "configfs.h"
 #include "lockspace.h"
 #include "nodes.h"
 #include "transport.h"
 
 #define PROC_DIRECTORY	"fs/" KBUILD_MODNAME
 
-/* Protects both names. @cluster_in_use does not change while there is a lockspace. */
+/* Protects the next three. @cluster_in_use does not change while there is a lockspace. */
 static DEFINE_MUTEX(cluster_lock);
 static char chosen_cluster[VCS_NAME_MAX + 1];
 static char cluster_in_use[VCS_NAME_MAX + 1];
+static bool is_initialized;	/* the DLM can call this module before that */
 static u32 local_nodeid;
 
 static int cluster_param_set(const char *value, const struct kernel_param *param)
@@ -41,6 +43,7 @@ static int cluster_param_set(const char *value, const struct kernel_param *param
 		err = -EBUSY;
 	else
 		strscpy(chosen_cluster, name, sizeof(chosen_cluster));
+	configfs_tree_set_cluster(chosen_cluster);
 	mutex_unlock(&cluster_lock);
 	return err;
 }
@@ -86,7 +89,7 @@ static int vcs_dlm_admit(const char *wanted, const char *lockspace)
 	int err;
 
 	mutex_lock(&cluster_lock);
-	err = choose_cluster_locked(wanted, cluster);
+	err = is_initialized ? choose_cluster_locked(wanted, cluster) : -EUNATCH;
 	mutex_unlock(&cluster_lock);
 	return err ?: admit_run("--admit", cluster, lockspace);
 }
@@ -110,6 +113,7 @@ static int vcs_dlm_open(const char *wanted, struct dlm_manager_node *local)
 		forget_cluster();
 		return err;
 	}
+	configfs_tree_add_local_node(local_nodeid);
 	local->nodeid = local_nodeid;
 	strscpy(local->cluster, cluster_in_use, sizeof(local->cluster));
 	return 0;
@@ -118,6 +122,7 @@ static int vcs_dlm_open(const char *wanted, struct dlm_manager_node *local)
 static void vcs_dlm_close(void)
 {
 	nodes_leave();
+	configfs_tree_remove_local_node();
 	forget_cluster();
 }
 
@@ -153,13 +158,23 @@ static int __init vcs_dlm_init(void)
 		err = dlm_register_manager(&vcs_dlm_ops);
 	if (err == -EBUSY)
 		pr_err("the DLM already has a cluster manager: stop dlm_controld, and remove /sys/kernel/config/dlm/cluster\n");
+	if (!err) {
+		err = configfs_tree_create();
+		if (err)
+			dlm_unregister_manager(&vcs_dlm_ops);
+	}
 	if (err)
 		remove_proc_subtree(PROC_DIRECTORY, NULL);
+
+	mutex_lock(&cluster_lock);
+	is_initialized = !err;
+	mutex_unlock(&cluster_lock);
 	return err;
 }
 
 static void __exit vcs_dlm_exit(void)
 {
+	configfs_tree_remove();
 	dlm_unregister_manager(&vcs_dlm_ops);
 	remove_proc_subtree(PROC_DIRECTORY, NULL);
 }
