@@ -54,8 +54,9 @@ static bool listener_ends_in_drain(const char *cluster, const json_t *listener)
 
 	if (!lockspace)
 		return !strcmp(vcs_json_str(listener, "level"), "observer") ||
-		       !strcmp(name, DLM_HEALTH_GROUP) || !strcmp(name, GUESTD_GROUP) ||
-		       !strcmp(name, DRAIN_LOCK) || starts_with(name, DISTRUST_GROUP_PREFIX) ||
+		       !strcmp(name, DLM_HEALTH_GROUP) || !strcmp(name, DLM_PEERS_GROUP) ||
+		       !strcmp(name, GUESTD_GROUP) || !strcmp(name, DRAIN_LOCK) ||
+		       starts_with(name, DISTRUST_GROUP_PREFIX) ||
 		       starts_with(name, FENCE_RECORD_GROUP_PREFIX);
 	snprintf(path, sizeof(path), "/sys/fs/gfs2/%s:%s/id", cluster, lockspace);
 	return file_read_devno(&dev, path) && gfs2_mounts_find(mount_is_of_device, &dev);
