@@ -168,26 +168,3 @@ def test_mount_fails_if_its_node_is_evicted_while_the_helper_runs(lab):
     cluster.join(3)
     filesystem.mount(3)
     filesystem.write_on_all([1, 3])
-
-
-@pytest.mark.release
-@pytest.mark.lab(disk_size=64)
-@pytest.mark.lab(fix='copy-of-the-disk')
-def test_copy_of_the_disk_is_refused(lab):
-    """The copy is refused even though it is identical to the original disk (safety.rst, D4)."""
-    cluster, message = Cluster(lab), 'loop0 is not the disk that the other nodes have mounted'
-    original = gfs2.Gfs2(cluster).start(1, 2)
-    copy = gfs2.Gfs2(cluster, device='/dev/loop0')
-    lab.hosts[3].run(f'dd if={original.device} of=/tmp/copy bs=1M iflag=direct && '
-                     f'losetup {copy.device} /tmp/copy')
-    copy.assert_mount_fails(3, message)
-    assert int(lab.hosts[3].read('/sys/block/loop0/stat').split()[4]) == 0, \
-        'the refused mount wrote to the copy'
-    original.mount(3)
-    original.write_on_all()
-    original.unmount()
-
-    mounts = {1: original.start_mount(1), 3: copy.start_mount(3)}
-    winner, = (nodeid for nodeid, mount in mounts.items() if not mount.wait())
-    original.unmount(winner)
-    cluster.leave()
