@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Writes to the kernel log. */
-#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <unistd.h>
 #include "kmsg.h"
 
 void log_kmsg(int priority, const char *format, ...)
@@ -15,10 +13,11 @@ void log_kmsg(int priority, const char *format, ...)
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 
-	int fd = open("/dev/kmsg", O_WRONLY | O_CLOEXEC);
+	/* dprintf() would fail, because it asks for the file's position. */
+	FILE *kmsg = fopen("/dev/kmsg", "we");
 
-	if (fd < 0)
+	if (!kmsg)
 		return;
-	dprintf(fd, "<%d>vcs-dlmd: %s\n", priority, text);
-	close(fd);
+	fprintf(kmsg, "<%d>vcs-dlmd: %s\n", priority, text);
+	fclose(kmsg);
 }
