@@ -287,7 +287,7 @@ int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, 
 	ls->dlm = dlm;
 	ls->local_nodeid = local_nodeid;
 	strscpy(ls->name, name, sizeof(ls->name));
-	plocks_init(&ls->plocks, &ls->listener, local_nodeid);
+	plocks_init(&ls->plocks, &ls->listener, ls->name, local_nodeid);
 	configfs_space_init(&ls->configfs, ls->name);
 	init_completion(&ls->joined);
 	mutex_init(&ls->lock);
@@ -315,13 +315,15 @@ int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, 
 	/* Without a view this node is leaving, and the listener would wait for its next join. */
 	view = vcs_view_get(&ls->listener);
 	vcs_view_put(view);
-	return view ? lockspace_wait_until_joined(ls) : nodes_explain_rejection(name, -ENOTCONN);
+	err = view ? lockspace_wait_until_joined(ls) : nodes_explain_rejection(name, -ENOTCONN);
+	return err ?: plocks_proc_create(&ls->plocks);
 }
 
 void lockspace_leave(void *data)
 {
 	struct lockspace *ls = data;
 
+	plocks_proc_remove(&ls->plocks);
 	plocks_shutdown(&ls->plocks);
 	mutex_lock(&ls->lock);
 	ls->leaving = true;

@@ -7,29 +7,19 @@
 
 #include "plock_table.h"
 
-#define LS_MESSAGE_VERSION	1
-
 enum ls_message_type {
-	/* During a recovery: */
-	LS_MSG_SNAPSHOT = 1,	/* one or more of the sender's POSIX locks, for new members */
-	/* The sender's DLM has the addresses of all members. This message has no payload. */
-	LS_MSG_READY,
-	/* The sender's DLM cannot use a new member's address. This message has no payload. */
-	LS_MSG_REFUSE,
+	/* Sent during a recovery: one or more of the sender's POSIX locks, for new members. */
+	LS_MSG_SNAPSHOT = 1,
 	/* Sent between recoveries; each message carries one lock: */
 	LS_MSG_LOCK,
-	LS_MSG_LOCK_WAIT,
 	LS_MSG_UNLOCK,
-	LS_MSG_CANCEL,		/* cancels the LS_MSG_LOCK_WAIT with the same ID */
+	LS_MSG_CANCEL,		/* cancels the waiting LS_MSG_LOCK with the same ID */
 	LS_MSG_GET,
 };
 
-struct ls_message_header {
-	__le32 version;
-	__le32 type;
-};
-
 #define LS_LOCK_EXCLUSIVE	0x1
+#define LS_LOCK_WAIT		0x2
+#define LS_LOCK_OFD		0x4
 
 struct ls_message_lock {
 	__le64 number;
@@ -41,20 +31,19 @@ struct ls_message_lock {
 	__le32 flags;
 };
 
-#define LS_MESSAGE_LOCKS_MAX	((VCS_GROUP_MESSAGE_MAX - sizeof(struct ls_message_header)) / \
+#define LS_MESSAGE_LOCKS_MAX	((VCS_GROUP_MESSAGE_MAX - sizeof(__le64)) / \
 				 sizeof(struct ls_message_lock))
 
 struct ls_message {
-	struct ls_message_header header;
+	__le64 type;
 	struct ls_message_lock locks[LS_MESSAGE_LOCKS_MAX];
 };
 
 static inline size_t ls_message_size(unsigned int nr_locks)
 {
-	return sizeof(struct ls_message_header) + nr_locks * sizeof(struct ls_message_lock);
+	return sizeof(__le64) + nr_locks * sizeof(struct ls_message_lock);
 }
 
-void ls_message_set_header(struct ls_message_header *header, enum ls_message_type type);
 void ls_message_set_lock(struct ls_message *message, unsigned int index, const struct plock *lock);
 
 /*

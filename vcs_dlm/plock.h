@@ -11,23 +11,30 @@
 
 struct file;
 struct file_lock;
+struct proc_dir_entry;
 
 struct plocks {
 	struct vcs_listener *listener;
+	const char *name;		/* of the lockspace */
+	struct proc_dir_entry *proc_waiters;
+	struct proc_dir_entry *proc_failed;
 	struct mutex lock;		/* protects all fields below */
 	struct plock_table table;
-	struct list_head requests;	/* local requests, in order of submission */
-	unsigned int nr_requests;
+	struct rb_root requests;	/* all local requests, by file, owner, type and ID */
+	struct list_head unsent;	/* those to send, in order */
+	struct list_head sent;		/* all others */
 	u64 last_id;
 	bool running;			/* true between recoveries */
 	bool shut_down;			/* plocks_shutdown() was called; local requests fail */
+	bool has_logged_limit;
 	/* This node is joining, and builds @table from the other members' snapshots. */
 	bool needs_snapshots;
 	const struct plock *snapshot;	/* next lock to send to new members, or NULL */
 	struct ls_message message;	/* buffer for sending */
 };
 
-void plocks_init(struct plocks *plocks, struct vcs_listener *listener, u32 local_nodeid);
+void plocks_init(struct plocks *plocks, struct vcs_listener *listener, const char *name,
+		 u32 local_nodeid);
 /*
  * Fail all pending and future requests. After this call, messages are sent only from within the
  * listener's callbacks.
@@ -35,7 +42,7 @@ void plocks_init(struct plocks *plocks, struct vcs_listener *listener, u32 local
 void plocks_shutdown(struct plocks *plocks);
 void plocks_destroy(struct plocks *plocks);
 
-/* Perform F_GETLK, F_SETLK or F_SETLKW. @number identifies @file across the cluster. */
+/* Perform F_GETLK, F_SETLK, F_SETLKW or F_CANCELLK. @number identifies @file in the cluster. */
 int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 		 struct file_lock *fl);
 
@@ -50,5 +57,9 @@ int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id);
 void plocks_finish_recovery(struct plocks *plocks);
 /* Validate a group message and apply it to the table. Returns the message type, or -EPROTO. */
 int plocks_receive_msg(struct plocks *plocks, u32 nodeid, const void *data, size_t len);
+
+/* The files in /proc/fs/vcs_dlm. The name must be valid, and unique until they are removed. */
+int plocks_proc_create(struct plocks *plocks);
+void plocks_proc_remove(struct plocks *plocks);
 
 #endif

@@ -5,260 +5,530 @@
  * Each member applies the same operations to its own table, and all must reach the same result. An
  * operation must therefore never fail on just one node, so allocations use __GFP_NOFAIL. plock.c
  * limits the size of the table.
+ *
+ * Each lock is in two trees of its file. One is sorted by owner and offset, which works because the
+ * locks of an owner never overlap. The other is an interval tree of the locks of its mode. So a
+ * request takes logarithmic time for each lock that it replaces, and if it frees a range, for each
+ * waiter on the file.
  */
 #include <linux/errno.h>
 #include <linux/minmax.h>
+#include <linux/rbtree_augmented.h>
+#include <linux/sched.h>
 #include <linux/slab.h>
 
 #include "plock_table.h"
 
-struct plock_entry {
-	struct list_head node;
+#define GFP_TABLE	(GFP_NOIO | __GFP_NOFAIL)
+
+/* A file that has locks. */
+struct plock_file {
+	struct rb_node node;
+	u64 number;
+	struct rb_root by_owner;
+	struct rb_root by_range[2];	/* indexed by plock.exclusive */
+};
+
+/*
+ * How far the locks in a subtree extend, as the offset after the last byte. With the second value,
+ * the search for a conflict never visits the locks of the requesting owner one by one.
+ */
+struct reach {
+	u64 end;
+	u64 end_of_others;	/* without the owner below, who has a lock that extends to @end */
+	u64 owner;
+	u32 nodeid;
+};
+
+struct held_lock {
+	struct rb_node by_owner;
+	struct rb_node by_range;
+	struct reach reach;
+	struct list_head list;
 	struct plock lock;
 };
 
-static struct plock_bucket *lock_to_hash_bucket(struct plock_table *table, const struct plock *lock)
+struct plock_user {
+	struct rb_node node;
+	u32 uid;
+	u32 usage;
+};
+
+/* Accounting */
+
+static int compare_uid(const void *uid, const struct rb_node *node)
 {
-	return &table->buckets[(u32)lock->number % PLOCK_BUCKETS];
+	return plock_cmp(*(const u32 *)uid, rb_entry(node, struct plock_user, node)->uid);
 }
 
-static bool ranges_overlap(const struct plock *a, const struct plock *b)
+static bool user_is_less(struct rb_node *a, const struct rb_node *b)
 {
-	return a->start <= b->end && b->start <= a->end;
+	return compare_uid(&rb_entry(a, struct plock_user, node)->uid, b) < 0;
 }
 
-static bool ranges_overlap_or_adjoin(const struct plock *a, const struct plock *b)
+static struct plock_user *find_user(const struct plock_table *table, u32 uid)
 {
-	return a->start <= b->end + 1 && b->start <= a->end + 1;
+	return rb_entry_safe(rb_find(&uid, &table->users, compare_uid), struct plock_user, node);
 }
 
-static void plock_entry_add(struct list_head *list, const struct plock *lock)
+void plock_table_charge(struct plock_table *table, u32 uid, int delta)
 {
-	struct plock_entry *entry = kmalloc(sizeof(*entry), GFP_NOIO | __GFP_NOFAIL);
+	struct plock_user *user = find_user(table, uid);
 
-	entry->lock = *lock;
-	list_add_tail(&entry->node, list);
+	if (!user) {
+		user = kzalloc(sizeof(*user), GFP_TABLE);
+		user->uid = uid;
+		rb_add(&user->node, &table->users, user_is_less);
+	}
+	table->usage += delta;
+	user->usage += delta;
+	if (!user->usage) {
+		rb_erase(&user->node, &table->users);
+		kfree(user);
+	}
 }
 
-static void plock_entry_free(struct plock_entry *entry)
+u32 plock_table_user_usage(const struct plock_table *table, u32 uid)
 {
-	list_del(&entry->node);
-	kfree(entry);
+	const struct plock_user *user = find_user(table, uid);
+
+	return user ? user->usage : 0;
+}
+
+/* The interval trees */
+
+static struct held_lock *range_entry(const struct rb_node *node)
+{
+	return rb_entry(node, struct held_lock, by_range);
+}
+
+static struct reach reach_of_lock(const struct plock *lock)
+{
+	return (struct reach){ .end = lock->end + 1, .owner = lock->owner, .nodeid = lock->nodeid };
+}
+
+static u64 reach_without_owner(const struct reach *reach, u32 nodeid, u64 owner)
+{
+	return reach->nodeid == nodeid && reach->owner == owner ? reach->end_of_others : reach->end;
+}
+
+static void reach_add_subtree(struct reach *reach, const struct rb_node *node)
+{
+	struct reach lesser;
+
+	if (!node)
+		return;
+	lesser = range_entry(node)->reach;
+	if (lesser.end > reach->end)
+		swap(lesser, *reach);
+	reach->end_of_others = max(reach->end_of_others,
+				   reach_without_owner(&lesser, reach->nodeid, reach->owner));
+}
+
+static void reach_propagate(struct rb_node *node, struct rb_node *stop)
+{
+	struct held_lock *held;
+
+	for (; node != stop; node = rb_parent(node)) {
+		held = range_entry(node);
+		held->reach = reach_of_lock(&held->lock);
+		reach_add_subtree(&held->reach, node->rb_left);
+		reach_add_subtree(&held->reach, node->rb_right);
+	}
+}
+
+static void reach_copy(struct rb_node *old, struct rb_node *new)
+{
+	range_entry(new)->reach = range_entry(old)->reach;
+}
+
+static void reach_rotate(struct rb_node *old, struct rb_node *new)
+{
+	reach_copy(old, new);
+	reach_propagate(old, rb_parent(old));
+}
+
+static const struct rb_augment_callbacks reach_callbacks = {
+	.propagate = reach_propagate,
+	.copy = reach_copy,
+	.rotate = reach_rotate,
+};
+
+static void range_tree_insert(struct rb_root *tree, struct held_lock *held)
+{
+	struct rb_node **link = &tree->rb_node, *parent = NULL;
+
+	while (*link) {
+		parent = *link;
+		link = held->lock.start < range_entry(parent)->lock.start ? &parent->rb_left :
+									    &parent->rb_right;
+	}
+	rb_link_node(&held->by_range, parent, link);
+	reach_propagate(&held->by_range, NULL);
+	rb_insert_augmented(&held->by_range, tree, &reach_callbacks);
+}
+
+static bool others_reach(const struct reach *reach, const struct plock *request)
+{
+	return reach_without_owner(reach, request->nodeid, request->owner) > request->start;
+}
+
+/* Return the first lock of another owner that overlaps @request. */
+static const struct plock *range_tree_find(const struct rb_root *tree, const struct plock *request)
+{
+	const struct rb_node *node = tree->rb_node;
+	const struct plock *lock;
+	struct reach reach;
+
+	while (node) {
+		if (node->rb_left && others_reach(&range_entry(node->rb_left)->reach, request)) {
+			node = node->rb_left;
+			continue;
+		}
+		lock = &range_entry(node)->lock;
+		if (lock->start > request->end)
+			break;
+		reach = reach_of_lock(lock);
+		if (others_reach(&reach, request))
+			return lock;
+		node = node->rb_right;
+	}
+	return NULL;
+}
+
+/* Files and their locks */
+
+static int compare_number(const void *number, const struct rb_node *node)
+{
+	return plock_cmp(*(const u64 *)number, rb_entry(node, struct plock_file, node)->number);
+}
+
+static bool file_is_less(struct rb_node *a, const struct rb_node *b)
+{
+	return compare_number(&rb_entry(a, struct plock_file, node)->number, b) < 0;
+}
+
+static struct plock_file *find_file(const struct plock_table *table, u64 number)
+{
+	return rb_entry_safe(rb_find(&number, &table->files, compare_number), struct plock_file,
+			     node);
+}
+
+/* Overlapping ranges of one owner compare as equal. */
+static int compare_owner_range(const void *key, const struct rb_node *node)
+{
+	const struct plock *a = key, *b = &rb_entry(node, struct held_lock, by_owner)->lock;
+
+	return plock_cmp(a->nodeid, b->nodeid) ?: plock_cmp(a->owner, b->owner) ?:
+	       (a->start > b->end) - (a->end < b->start);
+}
+
+static bool owner_range_is_less(struct rb_node *a, const struct rb_node *b)
+{
+	return compare_owner_range(&rb_entry(a, struct held_lock, by_owner)->lock, b) < 0;
+}
+
+static struct held_lock *find_held(const struct plock_table *table, const struct plock *range)
+{
+	const struct plock_file *file = find_file(table, range->number);
+
+	return file ? rb_entry_safe(rb_find(range, &file->by_owner, compare_owner_range),
+				    struct held_lock, by_owner) : NULL;
+}
+
+const struct plock *plock_table_find_owner_lock(const struct plock_table *table,
+						const struct plock *range)
+{
+	const struct held_lock *held = find_held(table, range);
+
+	return held ? &held->lock : NULL;
+}
+
+const struct plock *plock_table_find_conflict(const struct plock_table *table,
+					      const struct plock *request)
+{
+	const struct plock_file *file = find_file(table, request->number);
+	const struct plock *lock;
+
+	if (!file)
+		return NULL;
+	lock = range_tree_find(&file->by_range[true], request);
+	return lock || !request->exclusive ? lock :
+					     range_tree_find(&file->by_range[false], request);
 }
 
 void plock_table_insert(struct plock_table *table, const struct plock *lock)
 {
-	plock_entry_add(&lock_to_hash_bucket(table, lock)->locks, lock);
-	table->nr_local += lock->nodeid == table->local_nodeid;
-}
+	struct plock_file *file = find_file(table, lock->number);
+	struct held_lock *held = kmalloc(sizeof(*held), GFP_TABLE);
+	bool is_local = lock->nodeid == table->local_nodeid;
 
-static void remove_lock(struct plock_table *table, struct plock_entry *entry)
-{
-	table->nr_local -= entry->lock.nodeid == table->local_nodeid;
-	plock_entry_free(entry);
-}
-
-const struct plock *plock_table_find_conflict(struct plock_table *table,
-					      const struct plock *request)
-{
-	struct plock_entry *entry;
-
-	list_for_each_entry(entry, &lock_to_hash_bucket(table, request)->locks, node) {
-		const struct plock *lock = &entry->lock;
-
-		if (lock->number == request->number && ranges_overlap(lock, request) &&
-		    (lock->exclusive || request->exclusive) &&
-		    !plock_same_file_and_owner(lock, request))
-			return lock;
+	if (!file) {
+		file = kzalloc(sizeof(*file), GFP_TABLE);
+		file->number = lock->number;
+		rb_add(&file->node, &table->files, file_is_less);
 	}
-	return NULL;
+	held->lock = *lock;
+	rb_add(&held->by_owner, &file->by_owner, owner_range_is_less);
+	range_tree_insert(&file->by_range[lock->exclusive], held);
+	list_add_tail(&held->list, is_local ? &table->local_locks : &table->remote_locks);
+	if (is_local)
+		plock_table_charge(table, lock->uid, 1);
 }
 
-const struct plock *plock_table_find_owner_lock(struct plock_table *table,
-						const struct plock *range)
+static void remove_lock(struct plock_table *table, struct held_lock *held)
 {
-	struct plock_entry *entry;
+	struct plock_file *file = find_file(table, held->lock.number);
 
-	list_for_each_entry(entry, &lock_to_hash_bucket(table, range)->locks, node)
-		if (plock_same_file_and_owner(&entry->lock, range) &&
-		    ranges_overlap(&entry->lock, range))
-			return &entry->lock;
-	return NULL;
+	rb_erase(&held->by_owner, &file->by_owner);
+	rb_erase_augmented(&held->by_range, &file->by_range[held->lock.exclusive],
+			   &reach_callbacks);
+	list_del(&held->list);
+	if (held->lock.nodeid == table->local_nodeid)
+		plock_table_charge(table, held->lock.uid, -1);
+	kfree(held);
+	if (RB_EMPTY_ROOT(&file->by_owner)) {
+		rb_erase(&file->node, &table->files);
+		kfree(file);
+	}
+	cond_resched();
 }
 
-const struct plock *plock_table_next_local_lock(struct plock_table *table, const struct plock *prev)
+const struct plock *plock_table_next_local_lock(const struct plock_table *table,
+						const struct plock *prev)
 {
-	struct plock_bucket *bucket = prev ? lock_to_hash_bucket(table, prev) : table->buckets;
-	const struct list_head *pos = &bucket->locks;
-	const struct plock *lock;
+	const struct list_head *head = &table->local_locks, *at = head;
 
 	if (prev)
-		pos = &container_of(prev, struct plock_entry, lock)->node;
-	for (;;) {
-		pos = pos->next;
-		if (pos != &bucket->locks) {
-			lock = &container_of(pos, struct plock_entry, node)->lock;
-			if (lock->nodeid == table->local_nodeid)
-				return lock;
-		} else if (++bucket < table->buckets + PLOCK_BUCKETS) {
-			pos = &bucket->locks;
-		} else {
-			return NULL;
-		}
-	}
+		at = &container_of(prev, struct held_lock, lock)->list;
+	return at->next == head ? NULL : &list_entry(at->next, struct held_lock, list)->lock;
 }
 
-/* Unlock @range for range->owner: trim, split or remove each of that owner's overlapping locks. */
-static void unlock_owner_range(struct plock_table *table, const struct plock *range)
+/* Records */
+
+static struct plock_record *record_entry(const struct rb_node *node)
 {
-	struct plock_entry *entry, *next;
+	return rb_entry_safe(node, struct plock_record, node);
+}
 
-	list_for_each_entry_safe(entry, next, &lock_to_hash_bucket(table, range)->locks, node) {
-		struct plock *lock = &entry->lock;
+struct plock_record *plock_record_seek(const struct rb_root *tree, u64 number, u64 serial)
+{
+	struct plock_record *record = record_entry(tree->rb_node), *found = NULL;
+	int order;
 
-		if (!plock_same_file_and_owner(lock, range) || !ranges_overlap(lock, range))
-			continue;
-		if (lock->start < range->start && lock->end > range->end) {
-			struct plock tail = *lock;
+	while (record) {
+		order = plock_cmp(record->lock.number, number) ?: plock_cmp(record->serial, serial);
+		if (order >= 0)
+			found = record;
+		record = record_entry(order >= 0 ? record->node.rb_left : record->node.rb_right);
+	}
+	return found;
+}
 
-			tail.start = range->end + 1;
+struct plock_record *plock_record_next(const struct plock_record *record)
+{
+	return record_entry(rb_next(&record->node));
+}
+
+/* The body may remove @record. */
+#define for_each_record(record, next, tree, first_number)				\
+	for (next = plock_record_seek(tree, first_number, 0);				\
+	     (record = next) && (next = plock_record_next(record), true);)
+
+/* A new record has the highest serial, and rb_add() puts it after its equals. */
+static bool record_is_less(struct rb_node *a, const struct rb_node *b)
+{
+	return record_entry(a)->lock.number < record_entry(b)->lock.number;
+}
+
+static void add_record(struct plock_table *table, struct rb_root *tree, const struct plock *lock)
+{
+	struct plock_record *record = kmalloc(sizeof(*record), GFP_TABLE);
+
+	record->serial = ++table->last_serial;
+	record->lock = *lock;
+	rb_add(&record->node, tree, record_is_less);
+}
+
+static void remove_record(struct rb_root *tree, struct plock_record *record)
+{
+	rb_erase(&record->node, tree);
+	kfree(record);
+	cond_resched();
+}
+
+static void remove_all_records(struct rb_root *tree)
+{
+	while (!RB_EMPTY_ROOT(tree))
+		remove_record(tree, record_entry(tree->rb_node));
+}
+
+/* Requests */
+
+/* Trim, split or remove the owner's locks in @range. Returns true if one of them was exclusive. */
+static bool clear_range(struct plock_table *table, const struct plock *range)
+{
+	bool was_exclusive = false;
+	struct held_lock *held;
+	struct plock head, tail;
+
+	while ((held = find_held(table, range))) {
+		was_exclusive |= held->lock.exclusive;
+		head = held->lock;
+		tail = held->lock;
+		remove_lock(table, held);
+		head.end = range->start - 1;
+		tail.start = range->end + 1;
+		if (head.start < range->start)
+			plock_table_insert(table, &head);
+		if (tail.end > range->end)
 			plock_table_insert(table, &tail);
-		}
-		if (lock->start < range->start)
-			lock->end = range->start - 1;
-		else if (lock->end > range->end)
-			lock->start = range->end + 1;
-		else
-			remove_lock(table, entry);
+	}
+	return was_exclusive;
+}
+
+/* Extend @lock over the owner's lock of the same mode at offset @byte. */
+static void merge_with_neighbor(const struct plock_table *table, struct plock *lock, u64 byte)
+{
+	const struct plock *neighbor;
+	struct plock range = *lock;
+
+	range.start = byte;
+	range.end = byte;
+	neighbor = plock_table_find_owner_lock(table, &range);
+	if (neighbor && neighbor->exclusive == lock->exclusive) {
+		lock->start = min(lock->start, neighbor->start);
+		lock->end = max(lock->end, neighbor->end);
 	}
 }
 
-static void grant_request(struct plock_table *table, const struct plock *request)
+/* Returns true if the grant has downgraded a lock, which can unblock a waiter. */
+static bool grant_request(struct plock_table *table, const struct plock *request)
 {
 	struct plock merged = *request;
-	struct plock_entry *entry;
+	bool was_exclusive;
 
-	list_for_each_entry(entry, &lock_to_hash_bucket(table, request)->locks, node) {
-		const struct plock *lock = &entry->lock;
-
-		if (plock_same_file_and_owner(lock, request) &&
-		    ranges_overlap_or_adjoin(lock, request) &&
-		    lock->exclusive == request->exclusive) {
-			merged.start = min(merged.start, lock->start);
-			merged.end = max(merged.end, lock->end);
-		}
-	}
-	unlock_owner_range(table, &merged);
+	table->granting(table, request);
+	/* An offset of -1 wraps around to one that no lock has. */
+	merge_with_neighbor(table, &merged, request->start - 1);
+	merge_with_neighbor(table, &merged, request->end + 1);
+	was_exclusive = clear_range(table, &merged);
 	plock_table_insert(table, &merged);
-	table->granted(table, request);
+	return was_exclusive && !request->exclusive;
 }
 
-static struct plock_entry *find_grantable_waiter(struct plock_table *table,
-						 const struct plock *file)
+static void grant_waiters(struct plock_table *table, u64 number)
 {
-	struct plock_entry *waiter;
+	struct plock_record *waiter, *next;
+	bool downgraded;
 
-	list_for_each_entry(waiter, &lock_to_hash_bucket(table, file)->waiters, node)
-		if (waiter->lock.number == file->number &&
-		    !plock_table_find_conflict(table, &waiter->lock))
-			return waiter;
-	return NULL;
+	do {
+		downgraded = false;
+		for_each_record(waiter, next, &table->waiters, number) {
+			if (waiter->lock.number != number)
+				break;
+			if (plock_table_find_conflict(table, &waiter->lock))
+				continue;
+			downgraded |= grant_request(table, &waiter->lock);
+			remove_record(&table->waiters, waiter);
+		}
+	} while (downgraded);
 }
 
-/*
- * A grant can downgrade a lock and so unblock an earlier waiter. Therefore search the waiters from
- * the start after each grant.
- */
-static void grant_waiters(struct plock_table *table, const struct plock *file)
-{
-	struct plock_entry *waiter;
-
-	while ((waiter = find_grantable_waiter(table, file))) {
-		grant_request(table, &waiter->lock);
-		plock_entry_free(waiter);
-	}
-}
-
-int plock_table_lock(struct plock_table *table, const struct plock *request, bool wait)
+int plock_table_lock(struct plock_table *table, const struct plock *request)
 {
 	if (plock_table_find_conflict(table, request)) {
-		if (!wait)
+		if (!request->wait)
 			return -EAGAIN;
-		plock_entry_add(&lock_to_hash_bucket(table, request)->waiters, request);
+		add_record(table, &table->waiters, request);
 		return -EINPROGRESS;
 	}
-	grant_request(table, request);
-	if (!request->exclusive)
-		grant_waiters(table, request);
+	if (grant_request(table, request))
+		grant_waiters(table, request->number);
 	return 0;
 }
 
 void plock_table_unlock(struct plock_table *table, const struct plock *range)
 {
-	unlock_owner_range(table, range);
-	grant_waiters(table, range);
+	clear_range(table, range);
+	grant_waiters(table, range->number);
 }
 
 bool plock_table_cancel(struct plock_table *table, const struct plock *request)
 {
-	struct plock_entry *waiter;
+	struct plock_record *waiter, *next;
 
-	list_for_each_entry(waiter, &lock_to_hash_bucket(table, request)->waiters, node) {
+	for_each_record(waiter, next, &table->waiters, request->number) {
+		if (waiter->lock.number != request->number)
+			break;
 		if (waiter->lock.nodeid == request->nodeid && waiter->lock.id == request->id) {
-			plock_entry_free(waiter);
+			remove_record(&table->waiters, waiter);
 			return true;
 		}
 	}
 	return false;
 }
 
-static void plock_list_free(struct list_head *list)
-{
-	struct plock_entry *entry, *next;
-
-	list_for_each_entry_safe(entry, next, list, node)
-		plock_entry_free(entry);
-}
+/* Recovery */
 
 void plock_table_remove_waiters(struct plock_table *table)
 {
-	unsigned int i;
-
-	for (i = 0; i < PLOCK_BUCKETS; i++)
-		plock_list_free(&table->buckets[i].waiters);
+	remove_all_records(&table->waiters);
 }
 
-void plock_table_remove_node_locks(struct plock_table *table, u32 nodeid)
+static bool failure_is_recorded(const struct plock_table *table, u32 nodeid)
 {
-	struct plock_entry *entry, *next;
-	unsigned int i;
+	const struct plock_record *end = plock_record_seek(&table->failed, PLOCK_END_OF_NODE, 0);
 
-	for (i = 0; i < PLOCK_BUCKETS; i++)
-		list_for_each_entry_safe(entry, next, &table->buckets[i].locks, node)
-			if (entry->lock.nodeid == nodeid)
-				remove_lock(table, entry);
+	while (end && end->lock.nodeid != nodeid)
+		end = plock_record_next(end);
+	return end;
+}
+
+void plock_table_remove_node(struct plock_table *table, u32 nodeid, bool record)
+{
+	const struct plock end = { .number = PLOCK_END_OF_NODE, .nodeid = nodeid };
+	struct held_lock *held, *next;
+
+	record &= !failure_is_recorded(table, nodeid);
+	list_for_each_entry_safe(held, next, &table->remote_locks, list) {
+		if (held->lock.nodeid != nodeid)
+			continue;
+		if (record)
+			add_record(table, &table->failed, &held->lock);
+		remove_lock(table, held);
+	}
+	if (record)
+		add_record(table, &table->failed, &end);
+}
+
+void plock_table_forget_failure(struct plock_table *table, u32 nodeid)
+{
+	struct plock_record *record, *next;
+
+	if (!failure_is_recorded(table, nodeid))
+		return;
+	for_each_record(record, next, &table->failed, 0)
+		if (record->lock.nodeid == nodeid)
+			remove_record(&table->failed, record);
 }
 
 void plock_table_clear(struct plock_table *table)
 {
-	unsigned int i;
+	struct held_lock *held, *next;
 
-	plock_table_remove_waiters(table);
-	for (i = 0; i < PLOCK_BUCKETS; i++)
-		plock_list_free(&table->buckets[i].locks);
-	table->nr_local = 0;
+	remove_all_records(&table->waiters);
+	remove_all_records(&table->failed);
+	list_for_each_entry_safe(held, next, &table->local_locks, list)
+		remove_lock(table, held);
+	list_for_each_entry_safe(held, next, &table->remote_locks, list)
+		remove_lock(table, held);
 }
 
 void plock_table_init(struct plock_table *table, u32 local_nodeid,
-		      void (*granted)(struct plock_table *table, const struct plock *request))
+		      void (*granting)(struct plock_table *table, const struct plock *request))
 {
-	unsigned int i;
-
-	for (i = 0; i < PLOCK_BUCKETS; i++) {
-		INIT_LIST_HEAD(&table->buckets[i].locks);
-		INIT_LIST_HEAD(&table->buckets[i].waiters);
-	}
-	table->local_nodeid = local_nodeid;
-	table->nr_local = 0;
-	table->granted = granted;
+	*table = (struct plock_table){ .local_nodeid = local_nodeid, .granting = granting };
+	INIT_LIST_HEAD(&table->local_locks);
+	INIT_LIST_HEAD(&table->remote_locks);
 }

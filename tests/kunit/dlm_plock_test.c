@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests the POSIX lock table of vcs_dlm, and the format of the module's messages. */
 #include <linux/errno.h>
+#include <linux/string.h>
 
 #include "vcs_dlm/message.h"
 #include "suite.h"
@@ -52,7 +53,7 @@ static int try_lock(struct fixture *f, u64 owner, char mode, u64 start, u64 end)
 {
 	struct plock request = make_lock(f, owner, mode, start, end);
 
-	return plock_table_lock(&f->table, &request, false);
+	return plock_table_lock(&f->table, &request);
 }
 
 static struct plock add_waiter(struct kunit *test, u64 owner, char mode, u64 start, u64 end)
@@ -60,7 +61,8 @@ static struct plock add_waiter(struct kunit *test, u64 owner, char mode, u64 sta
 	struct fixture *f = test->priv;
 	struct plock request = make_lock(f, owner, mode, start, end);
 
-	KUNIT_EXPECT_EQ(test, plock_table_lock(&f->table, &request, true), -EINPROGRESS);
+	request.wait = true;
+	KUNIT_EXPECT_EQ(test, plock_table_lock(&f->table, &request), -EINPROGRESS);
 	return request;
 }
 
@@ -88,7 +90,7 @@ static void expect_locks(struct kunit *test, u64 owner, const char *bytes, u32 n
 		found[i] = !lock ? '.' : lock->exclusive ? 'w' : 'r';
 	}
 	KUNIT_EXPECT_STREQ(test, (const char *)found, bytes);
-	KUNIT_EXPECT_EQ(test, f->table.nr_local, nr_locks);
+	KUNIT_EXPECT_EQ(test, f->table.usage, nr_locks);
 }
 
 static void overlapping_locks_conflict_unless_shared_test(struct kunit *test)
@@ -106,7 +108,7 @@ static void overlapping_locks_conflict_unless_shared_test(struct kunit *test)
 	/* The same owner value on another node denotes a different owner. */
 	other.nodeid = REMOTE;
 	KUNIT_EXPECT_NOT_NULL(test, plock_table_find_conflict(&f->table, &other));
-	other.number += PLOCK_BUCKETS;
+	other.number++;
 	KUNIT_EXPECT_NULL(test, plock_table_find_conflict(&f->table, &other));
 }
 
@@ -189,7 +191,7 @@ static void recovery_drops_waiters_and_failed_node_locks_test(struct kunit *test
 	try_lock(f, 1, 'w', 1, 1);
 	add_waiter(test, 2, 'w', 0, 0);
 	plock_table_remove_waiters(&f->table);
-	plock_table_remove_node_locks(&f->table, REMOTE);
+	plock_table_remove_node(&f->table, REMOTE, false);
 	expect_locks(test, 1, ".w", 1);
 	KUNIT_EXPECT_EQ(test, try_lock(f, 3, 'r', 0, 0), 0);
 	unlock_range(f, 3, 0, 0);
@@ -204,7 +206,7 @@ static void snapshot_has_each_local_lock_once_test(struct kunit *test)
 	u64 expected = 0;
 
 	KUNIT_EXPECT_NULL(test, plock_table_next_local_lock(&f->table, NULL));
-	for (lock.number = 1; lock.number <= 3 * PLOCK_BUCKETS; lock.number++) {
+	for (lock.number = 1; lock.number <= 100; lock.number++) {
 		lock.nodeid = lock.number % 4 ? LOCAL : REMOTE;
 		expected += lock.nodeid == LOCAL ? lock.number : 0;
 		plock_table_insert(&f->table, &lock);
@@ -214,16 +216,96 @@ static void snapshot_has_each_local_lock_once_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, expected, 0);
 }
 
+static void expect_failure_records(struct kunit *test, const char *expected)
+{
+	struct fixture *f = test->priv;
+	const struct plock_record *record = plock_record_seek(&f->table.failed, 0, 0);
+	char found[64] = "";
+	int len = 0;
+
+	for (; record; record = plock_record_next(record))
+		len += scnprintf(found + len, sizeof(found) - len, "%u:%lld ", record->lock.nodeid,
+				 record->lock.number);
+	KUNIT_EXPECT_STREQ(test, (const char *)found, expected);
+}
+
+static void locks_of_failed_node_are_recorded_once_test(struct kunit *test)
+{
+	struct fixture *f = test->priv;
+	struct plock lock = make_lock(f, 1, 'r', 0, 0);
+
+	for (lock.nodeid = 2; lock.nodeid <= 4; lock.nodeid++)
+		plock_table_insert(&f->table, &lock);
+	plock_table_remove_node(&f->table, 2, true);
+	/* An aborted recovery reports the failure again. */
+	plock_table_remove_node(&f->table, 2, true);
+	plock_table_remove_node(&f->table, 3, false);
+	plock_table_remove_node(&f->table, 4, true);
+	expect_failure_records(test, "2:7 4:7 2:-1 4:-1 ");
+	plock_table_forget_failure(&f->table, 2);
+	expect_failure_records(test, "4:7 4:-1 ");
+	KUNIT_EXPECT_TRUE(test, RB_EMPTY_ROOT(&f->table.files));
+}
+
+static void each_user_is_charged_for_own_locks_test(struct kunit *test)
+{
+	struct fixture *f = test->priv;
+	struct plock lock = make_lock(f, 1, 'w', 0, 9);
+
+	lock.uid = 1000;
+	plock_table_lock(&f->table, &lock);
+	try_lock(f, 2, 'w', 10, 10);
+	unlock_range(f, 1, 5, 5);
+	KUNIT_EXPECT_EQ(test, plock_table_user_usage(&f->table, 1000), 2);
+	KUNIT_EXPECT_EQ(test, plock_table_user_usage(&f->table, 0), 1);
+	unlock_range(f, 1, 0, 9);
+	unlock_range(f, 2, 10, 10);
+	KUNIT_EXPECT_TRUE(test, RB_EMPTY_ROOT(&f->table.users));
+}
+
+/* Many overlapping locks make the trees rotate, which must preserve their summaries. */
+static void random_requests_match_a_map_of_bytes_test(struct kunit *test)
+{
+	enum { OWNERS = 12, BYTES = 200 };
+	char (*map)[BYTES] = test_alloc(test, OWNERS * BYTES);
+	struct fixture *f = test->priv;
+	u64 random = 1;
+
+	for (unsigned int i = 0; i < 20000; i++) {
+		u32 owner, start, len;
+		bool conflicts = false;
+		char mode;
+
+		random = random * 6364136223846793005ULL + 1;
+		owner = (u8)(random >> 56) % OWNERS;
+		start = (u16)(random >> 40) % BYTES;
+		len = 1 + (u8)(random >> 32) % (i % 50 ? 4 : BYTES);
+		len = min(len, BYTES - start);
+		mode = "rww\0\0\0\0\0"[random >> 29 & 7];
+		for (u32 other = 0; other < OWNERS; other++)
+			for (u32 byte = start; byte < start + len; byte++)
+				conflicts |= other != owner && mode && map[other][byte] &&
+					     (mode == 'w' || map[other][byte] == 'w');
+		if (mode)
+			KUNIT_ASSERT_EQ(test, try_lock(f, owner, mode, start, start + len - 1),
+					conflicts ? -EAGAIN : 0);
+		else
+			unlock_range(f, owner, start, start + len - 1);
+		if (!conflicts)
+			memset(&map[owner][start], mode, len);
+	}
+}
+
 static void message_round_trip_test(struct kunit *test)
 {
 	struct ls_message *message = test_alloc(test, sizeof(*message));
 	struct plock sent = {
 		.number = 1, .owner = U64_MAX, .start = 3, .end = S64_MAX, .id = 5, .pid = -1,
-		.exclusive = true,
+		.exclusive = true, .wait = true, .is_ofd = true,
 	}, received;
 	unsigned int nr_locks;
 
-	ls_message_set_header(&message->header, LS_MSG_SNAPSHOT);
+	message->type = cpu_to_le64(LS_MSG_SNAPSHOT);
 	ls_message_set_lock(message, LS_MESSAGE_LOCKS_MAX - 1, &sent);
 	KUNIT_EXPECT_EQ(test, ls_message_parse(message, sizeof(*message), true, &nr_locks),
 			LS_MSG_SNAPSHOT);
@@ -232,7 +314,8 @@ static void message_round_trip_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, received.nodeid, REMOTE);
 	KUNIT_EXPECT_TRUE(test, received.number == 1 && received.owner == U64_MAX &&
 			  received.start == 3 && received.end == S64_MAX && received.id == 5 &&
-			  received.pid == -1 && received.exclusive);
+			  received.pid == -1 && received.exclusive && received.wait &&
+			  received.is_ofd);
 }
 
 static bool message_is_valid(const struct ls_message *message, size_t len, bool in_recovery)
@@ -250,22 +333,17 @@ static void invalid_message_header_is_rejected_test(struct kunit *test)
 
 	for (type = 0; type <= LS_MSG_GET + 1; type++) {
 		bool is_request = type >= LS_MSG_LOCK && type <= LS_MSG_GET;
-		bool is_header_only = type == LS_MSG_READY || type == LS_MSG_REFUSE;
 
-		ls_message_set_header(&message->header, type);
+		message->type = cpu_to_le64(type);
 		for (len = 0; len <= ls_message_size(2); len++) {
 			bool has_locks = len == ls_message_size(1) || len == ls_message_size(2);
 
 			KUNIT_EXPECT_EQ(test, message_is_valid(message, len, false),
 					is_request && len == ls_message_size(1));
 			KUNIT_EXPECT_EQ(test, message_is_valid(message, len, true),
-					(type == LS_MSG_SNAPSHOT && has_locks) ||
-					(is_header_only && len == ls_message_size(0)));
+					type == LS_MSG_SNAPSHOT && has_locks);
 		}
 	}
-	ls_message_set_header(&message->header, LS_MSG_READY);
-	message->header.version = cpu_to_le32(LS_MESSAGE_VERSION + 1);
-	KUNIT_EXPECT_FALSE(test, message_is_valid(message, ls_message_size(0), true));
 }
 
 static void message_with_invalid_lock_is_rejected_test(struct kunit *test)
@@ -273,13 +351,12 @@ static void message_with_invalid_lock_is_rejected_test(struct kunit *test)
 	const struct ls_message_lock invalid[] = {
 		{ .start = cpu_to_le64(1) },
 		{ .end = cpu_to_le64((u64)S64_MAX + 1) },
-		{ .pid = cpu_to_le32(-2) },
-		{ .flags = cpu_to_le32(LS_LOCK_EXCLUSIVE << 1) },
+		{ .flags = cpu_to_le32(LS_LOCK_OFD << 1) },
 	};
 	struct ls_message *message = test_alloc(test, sizeof(*message));
 	unsigned int i;
 
-	ls_message_set_header(&message->header, LS_MSG_SNAPSHOT);
+	message->type = cpu_to_le64(LS_MSG_SNAPSHOT);
 	for (i = 0; i < ARRAY_SIZE(invalid); i++) {
 		message->locks[1] = invalid[i];
 		KUNIT_EXPECT_FALSE(test, message_is_valid(message, ls_message_size(2), true));
@@ -294,6 +371,9 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(cancel_removes_only_matching_waiter_test),
 	KUNIT_CASE(recovery_drops_waiters_and_failed_node_locks_test),
 	KUNIT_CASE(snapshot_has_each_local_lock_once_test),
+	KUNIT_CASE(locks_of_failed_node_are_recorded_once_test),
+	KUNIT_CASE(each_user_is_charged_for_own_locks_test),
+	KUNIT_CASE(random_requests_match_a_map_of_bytes_test),
 	KUNIT_CASE(message_round_trip_test),
 	KUNIT_CASE(invalid_message_header_is_rejected_test),
 	KUNIT_CASE(message_with_invalid_lock_is_rejected_test),

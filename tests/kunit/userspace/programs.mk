@@ -4,11 +4,11 @@
 # needs no kernel as a program, and lists them in $(out)/kunit/list. With
 # SUITE=NAME, only the program that contains this suite is built.
 
-# These suites test netlink, sysfs, sockets, timers, crypto or the kernel log.
+# These suites test netlink, sysfs, sockets, timers, crypto, the VFS or the kernel log.
 needs_kernel := cman_options cman_peer cman_crypto cman_timer cman_module cman_transport \
 	cman_deliver cluster debugfs event pm memory net_exit netlink netlink_dump \
 	netlink_fence netlink_fill netlink_policy notify ended listing sysfs ub_netlink ub_owner \
-	ub_state
+	ub_state dlm_posix
 
 # Kbuild calls this with the name of a module, its suites and its other files.
 # If those files include no product source, the program links and initializes the whole core.

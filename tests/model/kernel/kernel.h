@@ -286,6 +286,7 @@ static inline int kref_put(struct kref *kref, void (*release)(struct kref *))
 #include "kernel_device.h"
 #include "kernel_dlm.h"
 #include "kernel_list.h"
+#include "kernel_rbtree.h"
 
 /* Memory */
 

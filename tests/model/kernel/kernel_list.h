@@ -47,6 +47,7 @@ static inline void list_del(struct list_head *entry)
 
 #define list_del_init(entry)	(list_del(entry), INIT_LIST_HEAD(entry))
 #define list_replace_init(old, new) (list_add(new, old), list_del_init(old))
+#define list_move_tail(entry, head) (list_del(entry), list_add_tail(entry, head))
 #define list_move(entry, head)	(list_del(entry), list_add(entry, head))
 
 #endif /* _MODEL_LIST_H */
