@@ -112,7 +112,7 @@ $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_rec
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \
 	virDomainMigrateToURI3 virGetLastError virGetLastErrorCode shared_mounts_find \
 	fsync fopen glob \
-	dlmd_socket_open store_read_file
+	shared_fs_open_failed_locks store_read_file
 $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mounts_find \
 	guestd_request node_name_read
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \

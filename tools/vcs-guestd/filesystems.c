@@ -90,6 +90,20 @@ void shared_mounts_find(struct shared_mounts *shared, const char *cluster)
 	globfree(&scan.dirs);
 }
 
+FILE *shared_fs_open_failed_locks(dev_t dev)
+{
+	char path[PATH_MAX] = "";
+	glob_t dirs = { 0 };
+
+	glob("/sys/fs/gfs2/*:*", 0, NULL, &dirs);
+	const char *sysfs = find_sysfs_directory(&dirs, dev);
+
+	if (sysfs && sysfs_attr_equals(sysfs, "lock_module/proto_name", "lock_dlm"))
+		snprintf(path, sizeof(path), "/proc/fs/vcs_dlm/%s.failed", strchr(sysfs, ':') + 1);
+	globfree(&dirs);
+	return *path ? fopen(path, "re") : NULL;
+}
+
 void shared_mounts_free(struct shared_mounts *shared)
 {
 	while (shared->nr) {

@@ -2,14 +2,14 @@
 /*
  * The POSIX locks that show which images a guest was using when its host failed. QEMU locks the
  * images of a running guest, and this daemon adds its own locks while a guest is paused. After a
- * host failure, vcs-dlmd reports the locks that the failed host held.
+ * host failure, vcs_dlm reports the locks that the failed host held.
  */
 #include <fcntl.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/dlmd_socket.h"
 #include "domain_xml.h"
 
 /*
@@ -86,18 +86,19 @@ struct failed_locks {
 	bool is_complete;
 };
 
+/* The rows are "NODE INODE START END", and "NODE end" once all locks of a node are listed. */
 static void parse_lock_line(const char *line, const struct stat *image, uint32_t host,
 			    struct failed_locks *locks)
 {
 	unsigned long long inode, start, end;
 	unsigned int nodeid;
-	uintmax_t dev;
+	int len;
 
-	if (sscanf(line, DLMD_FAILED_END, &dev, &nodeid) == 2 && dev == image->st_dev &&
-	    nodeid == host)
-		locks->is_complete = true;
-	if (sscanf(line, DLMD_FAILED_LOCK, &dev, &nodeid, &inode, &start, &end) != 5 ||
-	    dev != image->st_dev || nodeid != host || inode != image->st_ino)
+	if (sscanf(line, "%u %n", &nodeid, &len) != 1 || nodeid != host)
+		return;
+	locks->is_complete = !strcmp(line + len, "end\n");
+	if (sscanf(line + len, "%llu %llu %llu", &inode, &start, &end) != 3 ||
+	    inode != image->st_ino)
 		return;
 	locks->write |= start <= QEMU_WRITE_BYTE && end >= QEMU_WRITE_BYTE;
 	locks->deny_write |= start <= QEMU_DENY_WRITE_BYTE && end >= QEMU_DENY_WRITE_BYTE;
@@ -108,15 +109,15 @@ enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host)
 {
 	struct failed_locks locks = { 0 };
 	struct stat image;
-	FILE *reply = stat(path, &image) ? NULL : dlmd_socket_open();
+	FILE *file = stat(path, &image) ? NULL : shared_fs_open_failed_locks(image.st_dev);
 	char line[256];
 
-	if (!reply)
+	if (!file)
 		return IMAGE_LOCK_UNKNOWN;
-	/* Ignore an incomplete last line: a truncated reply may end in the middle of a number. */
-	while (!locks.is_complete && fgets(line, sizeof(line), reply) && strchr(line, '\n'))
+	/* An unmount can cut off the last line in the middle of a number. */
+	while (!locks.is_complete && fgets(line, sizeof(line), file) && strchr(line, '\n'))
 		parse_lock_line(line, &image, host, &locks);
-	fclose(reply);
+	fclose(file);
 	if (locks.write)
 		return IMAGE_LOCKED;
 	if (!locks.is_complete)

@@ -3,6 +3,7 @@
 #ifndef GUESTD_STORAGE_H
 #define GUESTD_STORAGE_H
 
+#include <stdio.h>
 #include <sys/stat.h>
 #include <time.h>
 #include "node.h"
@@ -24,6 +25,8 @@ struct shared_mounts {
 /* Lists the mounted filesystems of @cluster ("*" for all) without accessing them. Never blocks. */
 void shared_mounts_find(struct shared_mounts *shared, const char *cluster);
 void shared_mounts_free(struct shared_mounts *shared);
+/* Opens vcs_dlm's list of the POSIX locks that failed nodes held on @dev, or returns NULL. */
+FILE *shared_fs_open_failed_locks(dev_t dev);
 /* Returns the mount point of the shared filesystem that contains @path, or NULL. */
 const char *shared_mount_point_of(const struct shared_mounts *shared, const char *path);
 

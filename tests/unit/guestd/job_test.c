@@ -13,7 +13,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/dlmd_socket.h"
 #include "vcs-guestd/storage.h"
 #include "vcs-guestd/guestd.h"
 #include "vcs-guestd/virt.h"
@@ -58,7 +57,7 @@ static char local_dir[32];	/* a directory on another filesystem */
 static char firmware[256];	/* elements of <os> */
 static const char *live_disks;	/* the disks that QEMU has open; NULL: use the test driver's */
 static bool withdrawn, local_locks;
-static char dlmd_reply[256];
+static char failed_locks[256];
 static int sync_error, migration_error;
 /* The first @nr_masked_errors migrations fail with an end of file, in place of @migration_error. */
 static unsigned int nr_migrations, nr_masked_errors;
@@ -141,9 +140,9 @@ void __wrap_shared_mounts_find(struct shared_mounts *shared, const char *cluster
 		};
 }
 
-FILE *__wrap_dlmd_socket_open(void)
+FILE *__wrap_shared_fs_open_failed_locks(dev_t dev)
 {
-	return *dlmd_reply ? fmemopen(dlmd_reply, strlen(dlmd_reply), "r") : NULL;
+	return *failed_locks ? fmemopen(failed_locks, strlen(failed_locks), "r") : NULL;
 }
 
 /* Redirects reads from libvirt's directory of domain definitions to the current directory. */
@@ -740,9 +739,8 @@ static void fail_host_holding_lock(const char *disks, const char *image, unsigne
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	live_disks = NULL;
 	assert_false(stat(image, &status));
-	snprintf(dlmd_reply, sizeof(dlmd_reply), DLMD_FAILED_LOCK "\n" DLMD_FAILED_END "\n",
-		 (uintmax_t)status.st_dev, 1, (unsigned long long)status.st_ino, 100ULL, end,
-		 (uintmax_t)status.st_dev, 1);
+	snprintf(failed_locks, sizeof(failed_locks), "node inode start end\n1 %ju 100 %llu\n1 end\n",
+		 (uintmax_t)status.st_ino, end);
 	guest.host = 2;
 	guest.last_host = 1;
 	guest.interrupted = true;
@@ -772,7 +770,7 @@ static void image_not_write_locked_by_failed_host_blocks_failover(void **state)
 	 * The failover is still refused after the failed node's locks and the guest list have been
 	 * lost.
 	 */
-	*dlmd_reply = '\0';
+	*failed_locks = '\0';
 	guest.interrupted = false;
 	guest.last_host = 0;
 	assert_true(failover_is_refused());
@@ -780,30 +778,18 @@ static void image_not_write_locked_by_failed_host_blocks_failover(void **state)
 	assert_false(failover_is_refused());
 }
 
-/*
- * Node 1 fails, and the only recorded lock is unrelated: it has the image's inode number, but
- * belongs to node @nodeid and device @dev.
- */
-static void fail_host_and_record_unrelated_lock(dev_t dev, unsigned int nodeid)
-{
-	struct stat status;
-
-	fail_host_holding_lock(BASE, "base", 101);
-	assert_false(stat("base", &status));
-	snprintf(dlmd_reply, sizeof(dlmd_reply), DLMD_FAILED_LOCK "\n" DLMD_FAILED_END "\n",
-		 (uintmax_t)dev, nodeid, (unsigned long long)status.st_ino, 100ULL, 101ULL,
-		 (uintmax_t)status.st_dev, 1);
-}
-
-static void lock_of_other_node_or_device_does_not_allow_failover(void **state)
+static void only_locks_of_the_failed_host_count(void **state)
 {
 	struct stat status;
 
 	define_and_save_guest();
-	assert_false(stat(".", &status));
-	fail_host_and_record_unrelated_lock(status.st_dev, 3);
-	assert_true(failover_is_refused());
-	fail_host_and_record_unrelated_lock(status.st_dev + 1, 1);
+	fail_host_holding_lock(BASE, "base", 101);
+	/* Nothing is known about node 1. */
+	strcpy(failed_locks, "3 end\n");
+	assert_false(failover_is_refused());
+	fail_host_holding_lock(BASE, "base", 101);
+	assert_false(stat("base", &status));
+	sprintf(failed_locks, "3 %ju 100 101\n3 end\n1 end\n", (uintmax_t)status.st_ino);
 	assert_true(failover_is_refused());
 }
 
@@ -821,9 +807,9 @@ static void harmless_image_locks_do_not_block_failover(void **state)
 	fail_host_holding_lock(BASE, "base", 100);
 	guest.interrupted = false;
 	assert_false(failover_is_refused());
-	/* vcs-dlmd's list of the failed node's locks is truncated, so the list is not used. */
+	/* The list of the failed node's locks is truncated, so the list is not used. */
 	fail_host_holding_lock(BASE, "base", 100);
-	dlmd_reply[strlen(dlmd_reply) - 1] = '\0';
+	failed_locks[strlen(failed_locks) - 1] = '\0';
 	assert_false(failover_is_refused());
 	fail_host_holding_lock(BASE, "base", 100);
 	local_locks = true;
@@ -875,14 +861,13 @@ static void daemon_locks_images_only_while_guest_is_paused(void **state)
 /* Adds a lock on one byte of the image "base" to the locks of the failed node 1. */
 static void add_lock_of_failed_node(unsigned long long byte)
 {
-	char rest[sizeof(dlmd_reply)];
+	char rest[sizeof(failed_locks)];
 	struct stat status;
 
 	assert_false(stat("base", &status));
-	strcpy(rest, dlmd_reply);
-	sprintf(dlmd_reply, DLMD_FAILED_LOCK "\n", (uintmax_t)status.st_dev, 1,
-		(unsigned long long)status.st_ino, byte, byte);
-	strcat(dlmd_reply, rest);
+	strcpy(rest, failed_locks);
+	sprintf(failed_locks, "1 %ju %llu %llu\n", (uintmax_t)status.st_ino, byte, byte);
+	strcat(failed_locks, rest);
 }
 
 static void a_paused_guest_fails_over_unless_it_has_an_overlay(void **state)
@@ -1296,7 +1281,7 @@ static int set_up(void **state)
 	nr_filesystems = 1;
 	withdrawn = false;
 	local_locks = false;
-	*dlmd_reply = '\0';
+	*failed_locks = '\0';
 	live_disks = NULL;
 	domain_status = (struct state){ 0 };
 	*firmware = '\0';
@@ -1356,7 +1341,7 @@ int main(void)
 		TEST(recorded_snapshot_or_commit_does_not_block_the_start),
 		TEST(an_unfinished_block_job_blocks_the_failover),
 		TEST(image_not_write_locked_by_failed_host_blocks_failover),
-		TEST(lock_of_other_node_or_device_does_not_allow_failover),
+		TEST(only_locks_of_the_failed_host_count),
 		TEST(harmless_image_locks_do_not_block_failover),
 		TEST(daemon_locks_images_only_while_guest_is_paused),
 		TEST(a_paused_guest_fails_over_unless_it_has_an_overlay),

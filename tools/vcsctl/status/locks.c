@@ -11,7 +11,6 @@
 #include <time.h>
 #include <unistd.h>
 #include "lib/dlm_group.h"
-#include "lib/dlmd_socket.h"
 #include "lib/file.h"
 #include "lib/text.h"
 #include "vcsctl/node_name.h"
@@ -288,7 +287,7 @@ static void locks_annotate_from_dlm(const struct locks *locks)
 	}
 }
 
-/* POSIX (fcntl) locks are queried from vcs-dlmd, which tracks the locks of all nodes. */
+/* /proc/fs/vcs_dlm/NAME.waiters has the POSIX (fcntl) lock requests that wait on any node. */
 
 static json_t *process_to_json(int nodeid, int pid)
 {
@@ -313,16 +312,14 @@ static json_t *posix_lock_append_unique(json_t *all, json_t *lock)
 	return *key ? lock : last;
 }
 
-static void posix_parse_line(json_t *all, const char *line)
+static void posix_parse_line(json_t *all, const char *lockspace, const char *line)
 {
 	int nodeid, pid, holder, holder_pid;
 	uint64_t inode, start, end, since;
-	char lockspace[65];
 	json_t *lock;
 
-	if (sscanf(line, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %d %d %" SCNu64 " %d %d %64s",
-		   &inode, &start, &end, &nodeid, &pid, &since, &holder, &holder_pid,
-		   lockspace) != 9)
+	if (sscanf(line, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %d %d %" SCNu64 " %d %d",
+		   &inode, &start, &end, &nodeid, &pid, &since, &holder, &holder_pid) != 8)
 		return;
 	lock = posix_lock_append_unique(all,
 					json_pack("{s:s, s:s, s:I, s:I, s:I, s:[], s:[o]}",
@@ -336,20 +333,25 @@ static void posix_parse_line(json_t *all, const char *line)
 
 static void locks_collect_posix(const struct locks *locks)
 {
-	FILE *reply = dlmd_socket_open();
-	char line[256];
+	char path[128], line[256];
+	json_t *lockspace;
+	size_t i;
 
-	if (!reply) {
-		fprintf(stderr, "vcsctl: cannot list POSIX locks: %s: %m\n",
-			dlmd_socket_address.sun_path);
-		return;
+	json_array_foreach(locks->lockspaces, i, lockspace) {
+		snprintf(path, sizeof(path), "/proc/fs/vcs_dlm/%s.waiters",
+			 lockspace_name(lockspace));
+		FILE *file = fopen(path, "re");
+
+		/* The file exists only once this node has joined the lockspace. */
+		if (!file && errno == ENOENT)
+			continue;
+		if (!file)
+			exit(vcsctl_fail(errno == EACCES ? VCSCTL_DENIED : VCSCTL_ERROR,
+					 "%s: %s", path, strerror(errno)));
+		while (fgets(line, sizeof(line), file))
+			posix_parse_line(locks->all, lockspace_name(lockspace), line);
+		fclose(file);
 	}
-	/* Ignore an incomplete last line, which a timeout can cause. */
-	while (fgets(line, sizeof(line), reply) && strchr(line, '\n'))
-		posix_parse_line(locks->all, line);
-	if (ferror(reply))
-		fputs("vcsctl: cannot list POSIX locks: vcs-dlmd is not responding\n", stderr);
-	fclose(reply);
 }
 
 /*
@@ -669,8 +671,7 @@ static int lock_list_main(struct vcsctl *ctl, int argc, char **argv)
 		return VCSCTL_OK;
 	locks_collect_glocks(&locks);
 	locks_annotate_from_dlm(&locks);
-	if (json_array_size(locks.lockspaces))
-		locks_collect_posix(&locks);
+	locks_collect_posix(&locks);
 	locks_add_pids_and_names(&locks);
 	if (ctl->json)
 		vcsctl_print_json(locks.all);
