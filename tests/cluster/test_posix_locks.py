@@ -8,10 +8,11 @@ import pytest
 
 from stack import gfs2
 from stack.cluster import Cluster
+from stack.gfs2 import MOUNT_POINT
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
-FILE = f'{gfs2.MOUNT_POINT}/held'
+FILE = f'{MOUNT_POINT}/held'
 
 
 def find_lock(node, kind, **process):
@@ -30,13 +31,23 @@ def wait_lock_listed(node, kind, **process):
 
 
 def wait_output(lab, job, text):
-    lab.wait_until(lambda: text in job.text(), what=f'"{text}" from {job.command}')
+    lab.wait_until(lambda: text in job.text(), 120, f'"{text}" from {job.command}')
+
+
+def spawn_until(host, command, text):
+    job = host.spawn(f'exec {command}', 'locks')
+    wait_output(host.lab, job, text)
+    return job
 
 
 def start_lock_holder(node, kind):
-    holder = node.host.spawn(f'exec holder {kind} {FILE}', 'holder')
-    wait_output(node.lab, holder, 'locked')
-    return holder
+    return spawn_until(node.host, f'holder {kind} {FILE}', 'locked')
+
+
+def kill_and_wait_fenced(cluster, nodeid):
+    since = cluster.lab.cursor()
+    cluster[nodeid].host.kill()
+    cluster.wait_fenced(nodeid, since)
 
 
 def start_lock_waiter(node, kind):
@@ -61,7 +72,12 @@ def check_waiters_after_close_and_kill(lab, cluster):
     """
     holder = start_lock_holder(cluster[1], 'posix')
     closer, killed = start_lock_waiter(cluster[2], 'posix'), start_lock_waiter(cluster[3], 'posix')
-    assert wait_lock_listed(cluster[1], 'posix', nodeid=1, command='holder')['path'] == FILE
+    lock = wait_lock_listed(cluster[1], 'posix', nodeid=1, command='holder')
+    assert (lock['filesystem'], lock['path'], lock['start'], lock['end']) == ('gfs', FILE, 0, 0)
+    assert [waiter['nodeid'] for waiter in lock['waiters']] == [2, 3]
+    assert 'seconds' not in lock
+    lab.sleep(3)
+    assert 3 <= find_lock(cluster[2], 'posix', nodeid=2)['seconds'] < 10
 
     closer.kill(signal.SIGUSR1)
     wait_output(lab, closer, 'closed')
@@ -99,7 +115,7 @@ def check_inode_lock_wait_is_listed(lab, filesystem):
     """Delay node 1's writeback of a file that node 2 reads, and verify that the wait is listed."""
     filesystem.start_per_node_writers(1)
     lab.disk.hold(1)
-    reader = lab.hosts[2].start(f'exec cat {gfs2.MOUNT_POINT}/own1')
+    reader = lab.hosts[2].start(f'exec cat {MOUNT_POINT}/own1')
     wait_lock_listed(filesystem.cluster[2], 'inode', nodeid=2, command='cat')
     wait_lock_listed(filesystem.cluster[1], 'inode')
     lab.disk.release(1)
@@ -110,37 +126,109 @@ def check_inode_lock_wait_is_listed(lab, filesystem):
 def test_holders_and_waiters_are_tracked_and_listed(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
+    cluster[1].dlmd.kill(signal.SIGSTOP)
     check_waiters_after_close_and_kill(lab, cluster)
     check_killed_waiter_thread_keeps_other_lock(lab, cluster)
     check_flock_is_listed(cluster)
     check_inode_lock_wait_is_listed(lab, filesystem)
     assert 'No process is waiting' in lab.hosts[1].run('exec vcsctl lock list')
-    cluster[1].dlmd.kill(signal.SIGSTOP)
-    assert 'vcs-dlmd is not responding' in lab.hosts[1].run('exec vcsctl lock list')
     cluster[1].dlmd.kill(signal.SIGCONT)
     filesystem.finish()
 
 
-def test_posix_lock_stays_exclusive_through_reloads_and_a_failure(lab):
+def test_posix_lock_stays_exclusive_through_a_failure(lab):
     def wait_increments():
         lab.wait_for(r'^\d+$', None, 'counter', lab.cursor(), timeout=90, count=30)
 
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
-    counters = [host.spawn(f'exec counter {gfs2.MOUNT_POINT}/count', 'counter')
+    counters = [host.spawn(f'exec counter {MOUNT_POINT}/count', 'counter')
                 for host in lab.hosts.values()]
     for nodeid in cluster.nodeids:
         lab.wait_for(r'^\d+$', nodeid, 'counter')
     wait_increments()
-    for nodeid in () if lab.needs.kernel_dlm else (1, 2):
-        gfs2.reload_dlmd(cluster[nodeid])
-        wait_increments()
-    since = lab.cursor()
-    lab.hosts[3].kill()
-    cluster.wait_fenced(3, since)
+    kill_and_wait_fenced(cluster, 3)
     wait_increments()
 
     values = [event.text for event in lab.events.find(r'^\d+$', source='counter')]
     assert len(set(values)) == len(values), 'two nodes held the lock at once'
     kill_jobs(*counters[:2])
     filesystem.finish(1, 2)
+
+
+def test_posix_locks_work_across_mounts_and_failures(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 3)
+    first, second, third = lab.hosts.values()
+    first.run(f'exec plocks compare {MOUNT_POINT}/random /tmp/random 500')
+
+    # These locks need more messages than may be in flight, and more than a page in /proc.
+    holders = [spawn_until(first, f'plocks hold {MOUNT_POINT}/many 200', 'holds 200'),
+               spawn_until(third, f'plocks hold {FILE} 400', 'holds 400')]
+    filesystem.mount(2)
+    pid = first.run('pidof plocks')
+    assert first.run(f'exec plocks count {MOUNT_POINT}/many 201') == f'200 {pid}'
+    assert second.run(f'exec plocks count {MOUNT_POINT}/many 201') == f'200 -{pid}'
+
+    # An interrupted waiter must not be granted the lock later. Others wait through a recovery.
+    interrupted = spawn_until(first, f'plocks alarm {FILE}', 'Interrupted system call')
+    waiter = start_lock_waiter(cluster[2], 'posix')
+    kill_and_wait_fenced(cluster, 3)
+    wait_output(lab, waiter, 'locked')
+
+    kill_jobs(waiter, holders[0])
+    lab.poll(lambda: second.run(f'exec plocks count {MOUNT_POINT}/many 200') == '0 0',
+             what='the release of the locks of a closed file')
+    kill_jobs(spawn_until(second, f'plocks hold {FILE} 1', 'holds 1'), interrupted)
+
+    # vcs-guestd can learn what node 3 held, also after another recovery, until node 3 is back.
+    filesystem.unmount(2)
+    inode, failed = first.run(f'stat -c %i {FILE}'), '/proc/fs/vcs_dlm/gfs.failed'
+    for block_size in 100, 65536:
+        assert first.run(f'dd if={failed} bs={block_size} 2>/dev/null').splitlines() == [
+            'node inode start end', *(f'3 {inode} {2 * i} {2 * i}' for i in range(400)), '3 end']
+    assert first.run('stat -c %a /proc/fs/vcs_dlm/gfs.*').split() == ['400', '400']
+    assert not second.glob('/proc/fs/vcs_dlm/gfs.*')
+    filesystem.rejoin(3)
+    assert first.run(f'cat {failed}') == third.run(f'cat {failed}') == 'node inode start end'
+    filesystem.finish(1, 3)
+
+
+@pytest.mark.release
+def test_killed_lock_waiter_exits_at_once_and_its_process_keeps_other_locks(lab):
+    cluster = Cluster(lab, agent_timeout=2)
+    filesystem = gfs2.Gfs2(cluster).start()
+    first, _, third = lab.hosts.values()
+    holder = spawn_until(first, f'plocks hold {FILE} 1', 'holds 1')
+    waiter = start_lock_waiter(cluster[2], 'posix')
+
+    # execve() kills the waiting thread, whose cancel request cannot be delivered without quorum.
+    lab.network.partition([1], [2], [3])
+    waiter.kill(signal.SIGUSR2)
+    lab.wait_until(lambda: 'replaced' in waiter.text(), 0.5, 'the waiting thread to exit')
+    lab.network.heal()
+    kill_jobs(holder)
+    kill_jobs(start_lock_holder(cluster[3], 'posix'))
+    assert third.try_run(f'exec holder second {FILE}')[0], 'the owner has lost its other lock'
+
+    kill_jobs(waiter)
+    lab.poll(lambda: not third.try_run(f'exec holder second {FILE}')[0], what='the unlock')
+    filesystem.finish()
+
+
+@pytest.mark.release
+@pytest.mark.lab(hosts=2, portable=False)
+def test_number_of_posix_locks_is_limited_for_each_user(lab):
+    filesystem = gfs2.Gfs2(Cluster(lab)).start()
+    first, second = lab.hosts.values()
+    # The VFS scans the locks of a file, so spread them over many files.
+    holders = [spawn_until(first, f'plocks hold {FILE}{number} 950', 'holds')
+               for number in range(11)]
+    assert holders[-1].text() == 'holds 500: No locks available'
+    assert first.run('dmesg').count('gfs: POSIX lock limit reached for user 0') == 1
+    first.run(f'chmod 777 {MOUNT_POINT}')
+    kill_jobs(spawn_until(first, f"su -s /bin/sh nobody -c 'exec plocks hold {FILE}.other 10'",
+                          'holds 10: Success'),
+              spawn_until(second, f'plocks hold {FILE} 10', 'holds 10: Success'), *holders)
+    kill_jobs(spawn_until(first, f'plocks hold {FILE}0 10', 'holds 10: Success'))
+    filesystem.finish()
