@@ -3,7 +3,7 @@
 # Builds the programs that run the real core on the kernel shim in kernel/.
 # The programs share their object files.
 #
-#   make listeners dlmd guestd   the models
+#   make listeners dlm guestd    the models
 #   make kunit                   the KUnit suites that need no kernel
 #
 # VARIANT selects the compiler options and the directory build/model-VARIANT:
@@ -34,7 +34,7 @@ core := $(filter-out %/trace.o %/pm.o, \
 	$(call objects,$(patsubst %,vcs/%/*.c,core msg fence listener membership)))
 shim := $(call objects,tests/model/kernel/*.c tests/model/driver.c)
 
-all: listeners dlmd guestd kunit
+all: listeners dlm guestd kunit
 
 flags = $(kernel_flags) $(options)
 # Build the shim without instrumentation. The shim reports task switches and synchronization to the
@@ -55,7 +55,7 @@ $(out)/include/.made: $(wildcard $(top)/vcs/*/*.[ch] $(top)/vcs_dlm/*.[ch] \
 		grep -vxE 'linux/(errno|vcs.*)\.h' | while read -r header; do \
 		[ -e $(@D)/$$header ] && continue; \
 		mkdir -p $(@D)/$${header%/*} && ln -sf $(here)/kernel/kernel.h $(@D)/$$header; done
-	ln -sf $(top)/tests/kunit/include/linux/dlm_manager.h $(@D)/linux/
+	ln -sf $(here)/dlm/dlm_manager.h $(@D)/linux/
 	ln -sf $(top)/tests/kunit/userspace/kunit.h $(@D)/kunit/test.h
 	touch $@
 
@@ -65,7 +65,7 @@ $(out)/core.a: $(core)
 # The models
 
 cluster := $(call objects,tests/model/cluster/*.c) $(shim) $(core)
-user_dirs := tests/model/dlmd/% tests/model/guestd/% tests/model/cluster/process.o
+user_dirs := tests/model/guestd/% tests/model/cluster/process.o
 $(addprefix $(out)/,$(user_dirs)): flags = $(user_flags) $(options)
 $(out)/tools/%: flags = $(user_flags) $(options) -fPIC
 # The tasks of a model share its state without locks, so ThreadSanitizer checks only the core.
@@ -73,34 +73,30 @@ ifeq ($(VARIANT),tsan)
 $(out)/tests/model/%.o: options := -O1
 endif
 
-listeners dlmd guestd: %: $(out)/%
+listeners dlm guestd: %: $(out)/%
 
 $(out)/listeners: $(call objects,tests/model/listeners/*.c)
-$(out)/dlmd: $(call objects,tests/model/dlmd/*.c) | $(out)/dlmd.so
+$(out)/dlm: $(filter-out %/module.o,$(call objects,tests/model/dlm/*.c \
+	$(patsubst %,vcs_dlm/%.c,message plock plock_table))) | $(out)/dlm.so
+$(out)/dlm: link_flags := -Wl,--wrap=vcs_listener_send
 $(out)/guestd: $(call objects,tests/model/guestd/*.c \
 	$(patsubst %,tools/vcs-guestd/%.c,guest_list message node reconcile)) | $(out)/guestd.so
-$(out)/listeners $(out)/dlmd $(out)/guestd: $(cluster)
-	$(CC) $(options) -rdynamic -o $@ $^ -ldl
+$(out)/listeners $(out)/dlm $(out)/guestd: $(cluster)
+	$(CC) $(options) -rdynamic $(link_flags) -o $@ $^ -ldl
 
-# A daemon is a shared object whose undefined symbols come from its model.
-wrapped := poll read write close clock_gettime time _exit
-
-dlmd_replaced := disk_marker failover failover_ping failover_route fs_health gfs2_replay \
-	heartbeat kmsg lock_deadlock nodelist_check port_filter procfs replay_monitor sysfs tcp_conn
-$(out)/dlmd.so: $(filter-out $(dlmd_replaced:%=\%/%.o), \
-	$(call objects,tools/vcs-dlmd/*.c \
-		$(patsubst %,tools/lib/%.c,file group_members reserved_disks scsi_pr)))
-$(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pthread_create \
-	pthread_mutex_lock pthread_mutex_unlock handover_exec libvcs_listener_set_waiting_for
-$(out)/dlmd.so: libs := -lz
+# Code that has global variables is a shared object, whose undefined symbols come from its model.
+dlm_module := $(call objects,vcs_dlm/lockspace.c vcs_dlm/nodes.c tests/model/dlm/module.c)
+$(dlm_module): flags += -fPIC '-Dinit_net=(*module_net)'
+$(out)/dlm.so: $(dlm_module)
+$(out)/dlm.so: wrapped := plocks_init vcs_listener_send vcs_register_listener
 $(out)/guestd.so: $(call objects,tools/vcs-guestd/main.c tools/lib/text.c)
-$(out)/guestd.so: wrapped += node_init node_recovery_start node_recovery_finish node_receive
+$(out)/guestd.so: wrapped := poll read write close clock_gettime time _exit node_init \
+	node_recovery_start node_recovery_finish node_receive
 
-# Link without libgcc, which has a __wrap_pthread_create() of its own.
 $(out)/%.so:
-	$(CC) -shared -nodefaultlibs -Wl,-Bsymbolic $(wrapped:%=-Wl,--wrap=%) -o $@ $^ $(libs) -lc
+	$(CC) -shared -Wl,-Bsymbolic $(wrapped:%=-Wl,--wrap=%) -o $@ $^
 
 include $(top)/tests/kunit/userspace/programs.mk
 
 -include $(shell find $(out) -name '*.d' 2>/dev/null)
-.PHONY: all listeners dlmd guestd kunit
+.PHONY: all listeners dlm guestd kunit

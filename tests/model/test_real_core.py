@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The models that run on the real core: listeners, vcs-dlmd and vcs-guestd."""
+"""The models that run on the real core: listeners, vcs_dlm and vcs-guestd."""
 
 import math
 
@@ -44,15 +44,15 @@ def test_listeners_survive_random_faults(run_seeds):
     run_seeds('listeners')
 
 
-@parametrize_tiers(('quick', 'asan', 2), ('check', 'fast', 70), ('slow', 'fast', 60),
-                   ('release', 'fast', 200), ('release', 'asan', 20))
-def test_dlmd_survives_random_faults(run_seeds):
-    run_seeds('dlmd')
+@parametrize_tiers(('quick', 'asan', 4), ('check', 'fast', 100), ('slow', 'fast', 100),
+                   ('release', 'fast', 1000), ('release', 'asan', 50))
+def test_dlm_survives_random_faults(run_seeds):
+    run_seeds('dlm')
 
 
 @pytest.mark.quick
-def test_dlmd_cases(build, seed):
-    build('dlmd', 'asan').run_cases('model/dlmd', seed)
+def test_dlm_cases(build, seed):
+    build('dlm', 'asan').run_cases('model/dlm', seed)
 
 
 @parametrize_tiers(('quick', 'asan', 3), ('check', 'fast', 90), ('slow', 'fast', 80),

@@ -51,6 +51,9 @@ void cluster_isolate(struct cluster_node *node);
 /* Requests a clean leave. */
 void cluster_leave(struct cluster_node *node);
 
+/* Loads a copy of MODEL.so for dlsym(), because dlopen() of the same file shares its globals. */
+void *load_image_copy(void);
+
 /* Implemented in libvcs.c and called by provider.c. */
 void libvcs_notify_view(const struct cluster_node *node);
 void libvcs_close_sockets(const struct cluster_node *node);

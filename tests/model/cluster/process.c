@@ -38,8 +38,7 @@ void *xcalloc(size_t nr, size_t size)
 	return memory;
 }
 
-/* Loads a copy of the daemon, because dlopen() of the same file would share its globals. */
-static void *load_daemon_copy(void)
+void *load_image_copy(void)
 {
 	int original, copy = memfd_create("daemon", 0);
 	char path[PATH_MAX];
@@ -57,7 +56,7 @@ static void *load_daemon_copy(void)
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", copy);
 	image = dlopen(path, RTLD_NOW | RTLD_LOCAL);
 	if (!image)
-		model_fail("cannot load the daemon: %s", dlerror());
+		model_fail("cannot load the shared object: %s", dlerror());
 	return image;
 }
 
@@ -83,7 +82,7 @@ struct process *process_start(struct cluster_node *node, char *const *argv,
 
 	process->tasks.parent = &node->tasks;
 	process->node = node;
-	process->image = load_daemon_copy();
+	process->image = load_image_copy();
 	process->on_exit = on_exit;
 	for (i = 0; argv[i]; i++)
 		process->argv[i] = strdup(argv[i]);

@@ -253,12 +253,14 @@ void complete_all(struct completion *completion)
 	task_maybe_preempt();
 }
 
-unsigned long wait_for_completion_timeout(struct completion *completion,
-					  unsigned long timeout)
+long completion_wait(struct completion *completion, unsigned long timeout,
+		     enum task_signal ends_wait)
 {
 	unsigned long end = jiffies + timeout;
 
 	while (!READ_ONCE(completion->done)) {
+		if (ends_wait && task_pending_signal() >= ends_wait)
+			return -ERESTARTSYS;
 		if (!time_before(jiffies, end) && timeout != LONG_MAX)
 			return 0;
 		task_wait(completion, timeout == LONG_MAX ? 0 :

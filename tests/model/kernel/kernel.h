@@ -258,6 +258,7 @@ typedef struct { s64 counter; } atomic64_t;
 #define atomic_xchg(a, v)	__atomic_exchange_n(&(a)->counter, v, __ATOMIC_SEQ_CST)
 #define atomic_inc_return(a)	__atomic_add_fetch(&(a)->counter, 1, __ATOMIC_SEQ_CST)
 #define atomic_inc(a)		((void)atomic_inc_return(a))
+#define atomic_dec(a)		((void)atomic_dec_and_test(a))
 #define atomic_dec_and_test(a)	(!__atomic_sub_fetch(&(a)->counter, 1, __ATOMIC_SEQ_CST))
 #define atomic64_inc_return(a)	atomic_inc_return(a)
 
@@ -417,6 +418,7 @@ typedef s64 ktime_t;
 #define ktime_get_boottime()	ktime_get()
 #define ktime_get_boottime_ns()	((u64)ktime_get())
 #define ktime_get_real_ns()	((u64)ktime_get())
+#define ktime_get_seconds()	(ktime_get() / NSEC_PER_SEC)
 #define ktime_ms_delta(a, b)	(((a) - (b)) / NSEC_PER_MSEC)
 #define ktime_to_ms(t)		((t) / NSEC_PER_MSEC)
 #define ktime_add_ms(t, ms)	((t) + (s64)(ms) * NSEC_PER_MSEC)
@@ -462,10 +464,14 @@ struct completion {
 void complete(struct completion *completion);
 void complete_all(struct completion *completion);
 #define wait_for_completion(c)	((void)wait_for_completion_timeout(c, LONG_MAX))
-#define wait_for_completion_interruptible(c) (wait_for_completion(c), 0)
-#define wait_for_completion_killable(c) (wait_for_completion(c), 0)
-unsigned long wait_for_completion_timeout(struct completion *completion,
-					  unsigned long timeout);
+#define wait_for_completion_timeout(c, j) ((unsigned long)completion_wait(c, j, SIGNAL_NONE))
+#define wait_for_completion_interruptible(c) min(completion_wait(c, LONG_MAX, SIGNAL_CAUGHT), 0L)
+#define wait_for_completion_killable(c) min(completion_wait(c, LONG_MAX, SIGNAL_FATAL), 0L)
+#define wait_for_completion_killable_timeout(c, j) completion_wait(c, j, SIGNAL_FATAL)
+/* Returns -ERESTARTSYS if a signal is pending that is at least as strong as @ends_wait. */
+long completion_wait(struct completion *completion, unsigned long timeout,
+		     enum task_signal ends_wait);
+#define schedule_timeout_killable(j) msleep(j)
 
 /* Work */
 
@@ -568,7 +574,7 @@ struct cred {
 extern const struct cred *creds;
 
 #define capable(cap)		test_bit(cap, &creds->cap_effective)
-#define fatal_signal_pending(task) false
+#define fatal_signal_pending(task) (task_pending_signal() == SIGNAL_FATAL)
 
 /* Random numbers */
 
@@ -583,6 +589,7 @@ void get_random_bytes(void *to, size_t size);
 	do { static bool _once; if (!READ_ONCE(_once)) get_random_bytes(to, size); \
 	     WRITE_ONCE(_once, true); } while (0)
 u64 siphash(const void *data, size_t size, const siphash_key_t *key);
+#define jhash(data, size, seed)	((u32)siphash(data, size, &(siphash_key_t){ { seed } }))
 #define siphash_4u64(a, b, c, d, key) \
 	siphash((const u64[]){ a, b, c, d }, 4 * sizeof(u64), key)
 

@@ -40,6 +40,7 @@ struct task {
 	void (*run)(void *arg);
 	void *arg, *data;
 
+	enum task_signal signal;
 	bool waiting;
 	uint64_t deadline;
 	const void *channel;		/* the channel passed to task_wait() */
@@ -307,6 +308,19 @@ void task_wait(const void *channel, uint64_t ns)
 	while (*link != current)
 		link = &(*link)->next_waiter;
 	*link = current->next_waiter;
+	current->channel = NULL;
+}
+
+void task_send_signal(struct task *task, enum task_signal signal)
+{
+	task->signal = signal;
+	if (task->waiting && task->channel)
+		make_runnable(task);
+}
+
+enum task_signal task_pending_signal(void)
+{
+	return current->signal;
 }
 
 bool task_wake_one(const void *channel)

@@ -44,6 +44,12 @@ void **task_local_storage(void);
 void task_enter_kernel(void);
 void task_leave_kernel(void);
 
+enum task_signal { SIGNAL_NONE, SIGNAL_CAUGHT, SIGNAL_FATAL };
+
+/* The signal stays pending, and ends a task_wait() that is in progress. */
+void task_send_signal(struct task *task, enum task_signal signal);
+enum task_signal task_pending_signal(void);
+
 /* May switch to another runnable task. */
 void task_maybe_preempt(void);
 void task_sleep(uint64_t ns);
