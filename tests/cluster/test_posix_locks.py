@@ -44,12 +44,6 @@ def start_lock_holder(node, kind):
     return spawn_until(node.host, f'holder {kind} {FILE}', 'locked')
 
 
-def kill_and_wait_fenced(cluster, nodeid):
-    since = cluster.lab.cursor()
-    cluster[nodeid].host.kill()
-    cluster.wait_fenced(nodeid, since)
-
-
 def start_lock_waiter(node, kind):
     """Start the program "holder" on a lock that is already taken, and return the waiting job."""
     waiter = node.host.spawn(f'exec holder {kind} {FILE}', 'holder')
@@ -147,7 +141,7 @@ def test_posix_lock_stays_exclusive_through_a_failure(lab):
     for nodeid in cluster.nodeids:
         lab.wait_for(r'^\d+$', nodeid, 'counter')
     wait_increments()
-    kill_and_wait_fenced(cluster, 3)
+    cluster.kill_and_wait_fenced(3)
     wait_increments()
 
     values = [event.text for event in lab.events.find(r'^\d+$', source='counter')]
@@ -173,7 +167,7 @@ def test_posix_locks_work_across_mounts_and_failures(lab):
     # An interrupted waiter must not be granted the lock later. Others wait through a recovery.
     interrupted = spawn_until(first, f'plocks alarm {FILE}', 'Interrupted system call')
     waiter = start_lock_waiter(cluster[2], 'posix')
-    kill_and_wait_fenced(cluster, 3)
+    cluster.kill_and_wait_fenced(3)
     wait_output(lab, waiter, 'locked')
 
     kill_jobs(waiter, holders[0])

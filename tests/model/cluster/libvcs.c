@@ -34,12 +34,12 @@ struct vcs_listener {
 	struct sock sock;
 	struct sim_file file;		/* readable when a callback is pending */
 	int fd;
-	u64 cookie, timeout_ns, last_call, outbox_full_until;
+	u64 cookie, timeout_ns, last_call;
 	struct vcs_listener_ops ops;
 	void *arg;
 	bool dispatching, left;
+	bool has_lost_request;		/* fetch nothing until the next notification */
 	int rejection;			/* if set, skip registration; ended() gets this error */
-	struct group_state state;
 
 	/* The callback that was fetched last. */
 	struct vcs_user_call call;
@@ -48,7 +48,7 @@ struct vcs_listener {
 	u8 data[VCS_GROUP_MESSAGE_MAX];
 };
 
-uint32_t libvcs_failure_rate, libvcs_nr_lost_requests;
+uint32_t libvcs_nr_lost_requests;
 struct libvcs_rejection libvcs_rejection;
 
 static const struct vcs_error error = { ENOBUFS, "", "the call has failed" };
@@ -108,17 +108,6 @@ void libvcs_check_no_client_stalled(const struct cluster_node *node)
 	}
 }
 
-struct group_state libvcs_group_state(const char *name)
-{
-	u32 i;
-
-	for (i = 0; i < nr_listeners; i++)
-		if (listeners[i]->process == process_current() && !listeners[i]->sock.dead &&
-		    !strcmp(listeners[i]->name, name))
-			return listeners[i]->state;
-	return (struct group_state){ 0 };
-}
-
 static int register_listener(struct vcs_listener *listener,
 			     const struct vcs_listener_options *given)
 {
@@ -156,13 +145,12 @@ int vcs_register_listener(struct vcs_listener **handle, const char *cluster, con
 	listener->file.release = release_socket;
 	listener->ops = *ops;
 	listener->arg = arg;
-	listener->state.handle = listener;
 	listener->fd = process_install_fd(&listener->file);
 	if (libvcs_rejection.prefix && str_has_prefix(name, libvcs_rejection.prefix)) {
 		listener->rejection = libvcs_rejection.error;
 		file_make_readable(&listener->file);
 		err = 0;
-	} else if (!random_chance(libvcs_failure_rate)) {
+	} else {
 		err = listener_call(listener, register_listener(listener, options));
 	}
 	if (err == -EBUSY)
@@ -237,22 +225,18 @@ static void invoke_callback(struct vcs_listener *listener)
 	const struct vcs_user_call *call = &listener->call;
 
 	if (call->call == VCS_LISTENER_CB_STOP) {
-		listener->state.running = false;
 		ops->stop(listener, listener->arg);
 	} else if (call->call == VCS_LISTENER_CB_START) {
 		model_log("node %u: listener %s starts recovery %lx with %zu members",
 			  change->local->nodeid, listener->name, change->id.seq,
 			  change->nr_members);
-		listener->state.recovery_seq = change->id.seq;
 		ops->start(listener, change, listener->arg);
 	} else if (call->call == VCS_LISTENER_CB_FINISH) {
-		listener->state.running = true;
 		if (ops->finish)
 			ops->finish(listener, listener->arg);
 	} else if (call->call == VCS_LISTENER_CB_MESSAGE) {
 		ops->message(listener, call->nodeid, listener->data, call->len, listener->arg);
 	} else if (call->call == VCS_LISTENER_CB_ENDED) {
-		listener->state.running &= call->error == -ECONNABORTED;
 		ops->ended(listener, call->error, listener->arg);
 	}
 }
@@ -264,24 +248,17 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 
 	if (listener->file.queue) {
 		__wrap_read(listener->fd, &notification, sizeof(notification));
-		if (libvcs_nr_lost_requests) {
-			libvcs_nr_lost_requests--;
-			return -ENOBUFS;
-		}
+		listener->has_lost_request = libvcs_nr_lost_requests;
+		libvcs_nr_lost_requests -= listener->has_lost_request;
 	}
+	if (listener->has_lost_request)
+		return -ENOBUFS;
 	if (listener->rejection) {
 		listener->ops.ended(listener, listener->rejection, listener->arg);
 		return 0;
 	}
 	listener->dispatching = true;
 	do {
-		if (random_chance(libvcs_failure_rate)) {
-			/* Notify again, as the kernel does when it fails to send a reply. */
-			listener_call(listener,
-				      (vcs_user_schedule_notify_retry(listener->cookie), 0));
-			err = -ENOBUFS;
-			break;
-		}
 		err = listener_call(listener,
 				    vcs_user_next_callback(listener->cookie, listener->call.number,
 							   save_fetched_callback, listener));
@@ -307,16 +284,7 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
 int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
 		      size_t len)
 {
-	u64 seq = id.seq;
-
-	/* Sometimes keep the outbox full for a while, as heavy traffic in a recovery would. */
-	if (seq && task_now() >= listener->outbox_full_until &&
-	    random_chance(20 * libvcs_failure_rate))
-		listener->outbox_full_until = task_now() + random_below(SECOND);
-	if ((seq && task_now() < listener->outbox_full_until) ||
-	    random_chance(libvcs_failure_rate))
-		return -EAGAIN;
-	return listener_call(listener, vcs_user_send(listener->cookie, seq, data, len));
+	return listener_call(listener, vcs_user_send(listener->cookie, id.seq, data, len));
 }
 
 int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
@@ -326,8 +294,7 @@ int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what
 
 int vcs_unregister_listener(struct vcs_listener *listener)
 {
-	int err = listener->rejection ? 0 : random_chance(libvcs_failure_rate) ? -ENOBUFS :
-		  listener_call(listener, vcs_user_leave(listener->cookie));
+	int err = listener->rejection ? 0 : listener_call(listener, vcs_user_leave(listener->cookie));
 
 	listener->left = !err;
 	return err;
@@ -486,7 +453,7 @@ int vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *arg)
 
 int vcs_client_dump(struct vcs_client *client, vcs_message_fn fn, void *arg)
 {
-	return random_chance(libvcs_failure_rate) ? -EINTR : vcs_client_call(client, fn, arg);
+	return vcs_client_call(client, fn, arg);
 }
 
 uint32_t vcs_message_u32(const struct vcs_message *message, enum vcs_attr attr)

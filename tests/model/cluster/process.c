@@ -66,8 +66,6 @@ static void run_daemon_main(void *arg)
 	int (*daemon_main)(int argc, char **argv) = dlsym(process->image, "main");
 	int argc = 0;
 
-	if (process->exec_ns)
-		task_sleep(process->exec_ns);
 	while (process->argv[argc])
 		argc++;
 	optind = 0;
@@ -152,7 +150,7 @@ static bool fd_is_readable(const struct process *process, int fd)
 {
 	const struct sim_file *file = fd < 0 ? NULL : fd_to_file(process, fd);
 
-	return file && (file->readable ? file->readable(file) : !!file->queue);
+	return file && file->queue;
 }
 
 void file_queue_datagram(struct sim_file *file, const void *data, size_t len)
@@ -182,8 +180,6 @@ ssize_t __wrap_read(int fd, void *data, size_t len)
 		errno = EAGAIN;
 		return -1;
 	}
-	if (file->read)
-		return file->read(file, data);
 	datagram = file->queue;
 	file->queue = datagram->next;
 	if (datagram->len < len)
@@ -193,15 +189,10 @@ ssize_t __wrap_read(int fd, void *data, size_t len)
 	return len;
 }
 
-/* A file without a write operation acts as an eventfd. */
+/* For writes, each file acts as an eventfd. */
 ssize_t __wrap_write(int fd, const void *data, size_t len)
 {
-	struct sim_file *file = fd_to_file(process_current(), fd);
-
-	if (file->write)
-		file->write(file, data);
-	else
-		file_make_readable(file);
+	file_make_readable(fd_to_file(process_current(), fd));
 	return len;
 }
 

@@ -14,13 +14,9 @@
 #define FIRST_FD	1000	/* lower numbers are real descriptors */
 #define FILES_MAX	16
 
-/* A simulated file. It acts as a datagram queue, unless the optional operations are set. */
+/* A simulated file. It acts as a datagram queue. */
 struct sim_file {
 	struct datagram *queue;
-	void *data;
-	bool (*readable)(const struct sim_file *file);
-	ssize_t (*read)(struct sim_file *file, void *data);
-	void (*write)(struct sim_file *file, const void *data);
 	void (*release)(struct sim_file *file);
 };
 
@@ -32,7 +28,6 @@ struct process {
 	struct sim_file *files[FILES_MAX];
 	struct sim_file signals;
 	void (*on_exit)(struct process *process);
-	uint64_t exec_ns;		/* delay before main(); set after process_start() */
 	bool exited;
 	int status;
 	bool may_fail;			/* exit status 1 is expected after a fault */
@@ -58,8 +53,6 @@ void *xcalloc(size_t nr, size_t size);
 
 /* libvcs.c */
 
-/* Rate, per mille, at which libvcs calls fail as if memory were exhausted. */
-extern uint32_t libvcs_failure_rate;
 /* Number of upcoming callback fetches that fail before they reach the core. */
 extern uint32_t libvcs_nr_lost_requests;
 
@@ -71,14 +64,5 @@ extern struct libvcs_rejection {
 	const char *prefix;
 	int error;
 } libvcs_rejection;
-
-struct group_state {
-	const struct vcs_listener *handle;
-	uint64_t recovery_seq;		/* recovery number in the last start callback */
-	bool running;			/* between a finish and the next stop */
-};
-
-/* Returns the current process's state in group @name, or all zeros if it has not joined. */
-struct group_state libvcs_group_state(const char *name);
 
 #endif /* _MODEL_PROCESS_H */

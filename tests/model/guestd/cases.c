@@ -510,6 +510,19 @@ static void rejected_group_join_exits_daemon_without_reboot(uint64_t seed)
 	expect(NODE(3)->node && NODE(3)->node->has_list);
 }
 
+/* An idle client fetches its callbacks only when it is notified. */
+static void core_renotifies_after_lost_callback_fetch(uint64_t seed)
+{
+	world_boot(seed, 3, 10);
+	power_off_host(NODE(3));
+	world_run(10000);
+	libvcs_nr_lost_requests = 3;
+	NODE(3)->may_reboot = false;
+	NODE(3)->boot_ms = 1;
+	world_run(20000);
+	expect(!libvcs_nr_lost_requests && NODE(3)->node && NODE(3)->node->has_list);
+}
+
 static void host_without_daemon_reboots_after_30_seconds(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
@@ -724,6 +737,7 @@ const struct model_case cases[] = {
 	CASE(failover_waits_for_power_fence_after_storage_fence),
 	CASE(evicted_host_reboots),
 	CASE(rejected_group_join_exits_daemon_without_reboot),
+	CASE(core_renotifies_after_lost_callback_fetch),
 	CASE(host_without_daemon_reboots_after_30_seconds),
 	CASE(daemon_restart_keeps_guests_running),
 	CASE(invalid_message_restarts_all_daemons),
