@@ -317,6 +317,21 @@ static uint64_t parse_key(const struct device *conf)
 	return text[digits] || digits > 16 ? 0 : strtoull(text, NULL, 16);
 }
 
+/* The fence_scsi of Debian 12 would take a space for part of a disk's name. */
+static char *join_disks_with_commas(struct fence_device *device, const char *list)
+{
+	char *names = strdupa(list), *rest;
+	size_t len = 0;
+
+	for (char *name = strtok_r(names, ", \t", &rest); name && len < sizeof(device->disks);
+	     name = strtok_r(NULL, ", \t", &rest))
+		len += snprintf(device->disks + len, sizeof(device->disks) - len, "%s%s",
+				len ? "," : "", name);
+	if (len >= sizeof(device->disks))
+		refuse(device, "has too many characters in option.devices");
+	return device->disks;
+}
+
 /* The agent compares keys as text, and would report 0xA1 as off while a1 is registered. */
 static void check_keys(struct fence_device *device, const struct device *conf)
 {
@@ -331,9 +346,14 @@ static void check_keys(struct fence_device *device, const struct device *conf)
 		refuse(device,
 		       "needs option.aptpl = 1, or the array forgets the keys when it loses power");
 	snprintf(device->key, sizeof(device->key), "%" PRIx64, input->key);
-	for (size_t i = 0; i < input->nr_options; i++)
+	for (size_t i = 0; i < input->nr_options; i++) {
+		char **value = &input->options[i].value;
+
 		if (!strcmp(input->options[i].name, "key"))
-			input->options[i].value = device->key;
+			*value = device->key;
+		else if (!strcmp(input->options[i].name, "devices"))
+			*value = join_disks_with_commas(device, *value);
+	}
 	input->plug_option = "port";
 	device->plugs[0] = device->key;
 }

@@ -5,6 +5,7 @@
 
 #include "fence_conf.h"
 #include "fence_metadata.h"
+#include "ini_line.h"
 
 #define DEVICE_PLUGS_MAX	16
 #define DEVICE_ERROR_MAX	256
@@ -29,6 +30,7 @@ struct fence_device {
 	size_t nr_plugs;
 	char plug_text[1024];
 	char key[20];
+	char disks[INI_LINE_MAX + 1];
 	char virsh_prefix[512];
 	char error[DEVICE_ERROR_MAX];	/* why the device must not be used, or "" */
 };

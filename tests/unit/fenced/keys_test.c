@@ -178,6 +178,25 @@ static void multipath_device_needs_one_working_path(void **)
 	assert_string_equal(opened, "sdxsdy");
 }
 
+static void agent_gets_the_disks_without_spaces(void **)
+{
+	static char text[] =
+		"[node 1]\nagent=/sbin/fence_scsi\ntype=storage\noption.key=a1\n"
+		"option.devices=/dev/sda , /dev/sdb /dev/sdc,\n";
+	FILE *file = fmemopen(text, strlen(text), "r");
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_parse(file, "fence.conf", error);
+	struct target *target = config_build_target(config, "alpha", 1);
+	struct fence_device device;
+
+	fence_device_init(&device, target->devices, NULL);
+	assert_string_equal(device_get_option(&device.input, "devices"),
+			    "/dev/sda,/dev/sdb,/dev/sdc");
+	target_free(target);
+	config_free(config);
+	fclose(file);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -190,6 +209,7 @@ int main(void)
 		cmocka_unit_test(key_of_an_earlier_session_cannot_preempt),
 		cmocka_unit_test(disks_with_the_same_wwid_are_each_preempted),
 		cmocka_unit_test(multipath_device_needs_one_working_path),
+		cmocka_unit_test(agent_gets_the_disks_without_spaces),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
