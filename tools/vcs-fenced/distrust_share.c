@@ -182,7 +182,8 @@ static void publish_distrust_record(struct fenced *f, const char *cluster, uint3
 
 	/*
 	 * A witness must not join the group: a failed group member has to be fenced, and a witness
-	 * cannot be fenced.
+	 * cannot be fenced. The kernel refuses only if the node has joined with witness=1, which it
+	 * has not if fence.conf was changed since, or the previous release's modules are loaded.
 	 */
 	if (local_node_is_witness(f, cluster))
 		return;
