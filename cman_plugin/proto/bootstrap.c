@@ -8,8 +8,8 @@
  * that view's founders are still present.
  *
  * A node that reboots forgets what it accepted, so two clusters may be formed in succession. The
- * first view therefore lists every configured node that is not a founder as needing a fence. See
- * Documentation/internals/protocol.rst.
+ * first view therefore lists every configured node that is neither a founder nor a witness as
+ * needing a fence. See Documentation/internals/protocol.rst.
  */
 #include "bootstrap.h"
 #include "emit.h"
@@ -99,15 +99,15 @@ static bool initial_nodelist_is_single_node(const struct cman_sm *sm)
 	return sm->all == cman_self_bit(sm) && !sm->config.nodes.version;
 }
 
-/* Return the nodes that may become members but are neither in @set nor confirmed powered off. */
+/* Return the nodes outside @set that may become members, and that would have to be fenced. */
 static cman_set eligible_nodes_to_wait_for(const struct cman_sm *sm, cman_set set)
 {
-	return sm->eligible & ~set & ~sm->bootstrap.powered_off;
+	return sm->eligible & ~set & ~sm->bootstrap.powered_off & ~sm->excused;
 }
 
 /*
  * Return true if @set may form the cluster without waiting for more nodes:
- * - every eligible node is in @set or powered off;
+ * - every eligible node is in @set, is powered off or is a witness;
  * - the nodes in @set can all reach each other, and have enough votes;
  * - the nodelist is not an initial nodelist that lists only this node.
  * If the cluster formed while two nodes could not reach each other, one of them would be fenced.
@@ -160,7 +160,7 @@ static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_
 		return CMAN_FORM_TIE;
 	if (!eligible_nodes_to_wait_for(sm, set) && nodes_unreachable_by_peers(sm, set))
 		return CMAN_FORM_PARTITIONED;
-	if (must_wait_for_all_nodes(sm))
+	if (must_wait_for_all_nodes(sm) && eligible_nodes_to_wait_for(sm, set))
 		return CMAN_FORM_ALL;
 	return cman_is_majority(sm, set) ? CMAN_FORM_LATE : CMAN_FORM_VOTES;
 }
@@ -272,7 +272,7 @@ static void first_view_add_member(struct cman_sm *sm, u32 index)
 
 /*
  * Build the first view from the nodes that promised our ballot. Every other configured node is
- * listed as departed, to be fenced (safety.rst, P8).
+ * listed as departed, to be fenced, unless it is a witness (safety.rst, P8).
  */
 static void bootstrap_build_view(struct cman_sm *sm)
 {
@@ -294,6 +294,8 @@ static void bootstrap_build_view(struct cman_sm *sm)
 			first_view_add_member(sm, i);
 			continue;
 		}
+		if (sm->excused & cman_bit(i))
+			continue;
 		departed = &sm->next.departed[sm->next.nr_departed++];
 		departed->nodeid = cman_nodeid(sm, i);
 		departed->incarnation = 0;
@@ -467,6 +469,8 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 		wait.missing = nodes_unreachable_by_peers(sm, found);
 	else if (wait.reason == CMAN_FORM_ALL)
 		wait.missing = eligible_nodes_to_wait_for(sm, found);
+	else if (wait.reason == CMAN_FORM_LATE)
+		wait.missing = sm->all & ~found & ~sm->excused;
 	else if (!wait.unknown_nodeid)
 		wait.missing = sm->all & ~found;
 	if (wait_reason_has_timeout(sm, wait.reason) && join_wait_deadline(sm) > sm->now)

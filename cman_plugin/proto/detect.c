@@ -177,6 +177,7 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 	track->role = msg->role;
 	track->stalled = msg->progress_age_ms > sm->config.stall_ms;
 	track->witness = msg->options.flags & CMAN_OPTF_WITNESS;
+	track->knows_witnesses = msg->options.flags & CMAN_OPTF_KNOWS_WITNESSES;
 	track->heartbeat_ms = msg->options.heartbeat_ms;
 	track->dead_threshold = msg->options.dead_threshold;
 	track->nodelist_digest = msg->options.nodelist_digest;
@@ -276,22 +277,6 @@ static void update_unknown_node_status(struct cman_sm *sm, u32 index, const stru
 		forget_unknown_node(&sm->detect.unknown, nodeid);
 }
 
-/* A node's own HELLO says whether it is a witness. Ask the peers only about nodes never heard. */
-static void update_known_witnesses(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
-{
-	struct cman_detect *detect = &sm->detect;
-	u32 i;
-
-	detect->witnesses &= ~cman_bit(index);
-	if (msg->options.flags & CMAN_OPTF_WITNESS)
-		detect->witnesses |= cman_bit(index);
-	if (msg->origin != cman_initial_nodelist_digest(sm))
-		return;
-	cman_for_each(i, msg->witnesses & cman_monitored_nodes(sm))
-		if (!detect->peers[i].member.last_rx_ms && !detect->peers[i].other.last_rx_ms)
-			detect->witnesses |= cman_bit(i);
-}
-
 void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 			    const struct cman_msg *msg)
 {
@@ -302,7 +287,6 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	update_peer_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
 			       from->incarnation, msg);
 	update_unknown_node_status(sm, from->index, msg);
-	update_known_witnesses(sm, from->index, msg);
 	/*
 	 * Clear the disconnected flag, unless the node is a member and this HELLO comes from a
 	 * different incarnation than the one in the view.

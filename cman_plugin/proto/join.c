@@ -103,6 +103,17 @@ static void join_restart_discovery(struct cman_sm *sm)
 	sm->join.bound = 0;
 }
 
+/*
+ * A node can join or form a cluster only with the nodelist of the other nodes, so this check keeps
+ * a recorded witness from ever writing again (safety.rst, T7).
+ */
+void cman_join_abort_if_bound_as_witness(struct cman_sm *sm)
+{
+	if (sm->config.nodes.node[sm->self].witness && !sm->config.witness &&
+	    (sm->role == CMAN_ROLE_DISCOVERING || sm->role == CMAN_ROLE_JOINING))
+		cman_sm_terminate_join_refused(sm, CMAN_OPT_WITNESS, CMAN_NO_INDEX);
+}
+
 void cman_join_tick(struct cman_sm *sm)
 {
 	bool cluster_alive = cman_join_sees_running_cluster(sm);

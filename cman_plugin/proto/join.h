@@ -14,6 +14,7 @@ cman_set cman_nodes_blocking_join(const struct cman_sm *sm);
 bool cman_join_sees_running_cluster(const struct cman_sm *sm);
 /* Start or continue joining, because a HELLO shows that node @index is in a cluster. */
 void cman_join_start_or_continue(struct cman_sm *sm, u32 index);
+void cman_join_abort_if_bound_as_witness(struct cman_sm *sm);
 void cman_join_tick(struct cman_sm *sm);
 /* Handle the coordinator's reply to our JOIN: a CHALLENGE or REFUSED packet. */
 enum cman_drop cman_join_recv(struct cman_sm *sm,

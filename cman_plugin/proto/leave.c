@@ -7,7 +7,6 @@
 #include "emit.h"
 #include "leave.h"
 #include "liveness.h"
-#include "quorum.h"
 
 /* How long a departed node resends the new view; short enough for a leave to finish in 2 s. */
 #define LINGER_MS 1200
@@ -22,13 +21,17 @@ void cman_leave_start(struct cman_sm *sm)
 }
 
 /*
- * After a clean leave, the remaining members admit nodes without fencing anyone. A witness must not
- * hand a history that may have been abandoned to a minority in this way (safety.rst, P11).
+ * After clean leaves, a minority admits nodes without fencing anyone. Witnesses must not do so: the
+ * storage nodes may have formed a new cluster without them (safety.rst, P11).
  */
-static bool must_leave_unannounced(const struct cman_sm *sm)
+void cman_leave_if_only_witnesses_remain(struct cman_sm *sm)
 {
-	return cman_history_may_be_abandoned(sm) &&
-	       !cman_has_enough_votes(sm, sm->members & ~cman_self_bit(sm));
+	if (!sm->config.witness || cman_has_enough_votes(sm, sm->members) ||
+	    (sm->members & ~cman_nodelist_witnesses(&sm->config.nodes, CMAN_WITNESS_BOUND)))
+		return;
+	cman_log(sm, CMAN_LOG_ONLY_WITNESSES, sm->self, 0, 0);
+	cman_sm_terminate(sm, sm->leave.requested ? CMAN_ACT_LEFT : CMAN_ACT_EVICTED,
+			  VCS_LEAVE_REMOVED);
 }
 
 /* If this node is leaving, send or resend LEAVE to the coordinator. */
@@ -39,7 +42,7 @@ void cman_leave_tick(struct cman_sm *sm)
 
 	if (!sm->leave.requested || sm->leave.lingering)
 		return;
-	if (sm->members == cman_self_bit(sm) || must_leave_unannounced(sm)) {
+	if (sm->members == cman_self_bit(sm)) {
 		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 	} else if (coordinator == sm->self) {
 		cman_leave_record_request(sm, sm->self);
@@ -68,6 +71,18 @@ static enum cman_drop leave_unless_recently_quorate(struct cman_sm *sm)
 	return CMAN_DROP_NONE;
 }
 
+/*
+ * The generations of an abandoned history prove nothing, so a witness also obeys a sender with an
+ * older view (safety.rst, P11). There are two exceptions. The sender may be about to learn the view
+ * that has just admitted the witness. Or the sender was removed from a cluster that still works.
+ */
+static bool witness_must_obey(const struct cman_sm *sm, const struct cman_from *from)
+{
+	return sm->config.witness && !sm->leave.requested &&
+	       sm->now - sm->join.admitted_ms >= 2 * cman_failure_timeout_ms(sm) &&
+	       (from->member || !sm->quorate.is_quorate);
+}
+
 enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_from *from,
 				       const struct cman_msg *msg)
 {
@@ -82,8 +97,7 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	sm->leave.evicted_by = cman_nodeid(sm, from->index);
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
 		return leave_unless_recently_quorate(sm);
-	/* The generations of an abandoned history prove nothing (safety.rst, P11). */
-	if (sm->config.witness && !sm->leave.requested) {
+	if (witness_must_obey(sm, from)) {
 		cman_sm_terminate(sm, CMAN_ACT_EVICTED, msg->code);
 		return CMAN_DROP_NONE;
 	}

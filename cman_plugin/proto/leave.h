@@ -20,6 +20,7 @@ void cman_leave_handle_own_removal(struct cman_sm *sm);
  * all remaining members have learned that view.
  */
 void cman_leave_resend_view_or_finish(struct cman_sm *sm);
+void cman_leave_if_only_witnesses_remain(struct cman_sm *sm);
 void cman_leave_view_changed(struct cman_sm *sm);
 
 #endif /* _CMAN_PROTO_LEAVE_H */

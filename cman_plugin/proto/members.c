@@ -49,6 +49,8 @@ void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *n
 	sm->paxos.self = sm->self;
 	sm->all = cman_configured_nodes(nodes);
 	sm->eligible = cman_nodes_eligible_to_join(nodes);
+	/* With two_node, only the fence keeps both nodes from continuing alone. */
+	sm->excused = config->two_node ? 0 : cman_nodelist_witnesses(nodes, CMAN_WITNESS_PROVEN);
 }
 
 bool cman_next_view_has_our_nodelist(const struct cman_sm *sm)

@@ -9,6 +9,8 @@
 /* The flag that indicates an address for @link, which must be 1, 2 or 3. */
 #define HAS_LINK(link)		(0x08 << (link))
 #define HAS_REMOVAL_NOTICE	0x80
+/* The next byte holds the old state, and above it the witness state. */
+#define WITNESS_SHIFT		3
 
 static const u8 ipv4_mapped_prefix[12] = { [10] = 0xff, [11] = 0xff };
 
@@ -45,6 +47,8 @@ static const char *validate_nodelist_entry(const struct cman_nodelist *nodes, u3
 		return "nodes: duplicate or unsorted node IDs";
 	if (!cman_is_joint_config(nodes) && (node->old_votes || node->old_state))
 		return "nodes: previous votes and states may be set only in a joint configuration";
+	if (node->witness > CMAN_WITNESS_PROVEN)
+		return "nodes: unknown witness state";
 	return validate_votes_and_state(node->votes, node->state) ?:
 	       validate_votes_and_state(node->old_votes, node->old_state);
 }
@@ -162,6 +166,8 @@ static u64 digest_with_version(const struct cman_nodelist *nodes, u64 version, u
 		 */
 		if (version)
 			digest = digest_add_addresses(digest, node);
+		if (node->witness)
+			digest = digest_add_u64(digest, node->witness);
 	}
 	if (version) {
 		digest = digest_add_u64(digest, version << 1 | nodes->two_node);
@@ -231,6 +237,17 @@ static u8 node_encoding_flags(const struct cman_node *node)
 	return node->outdated ? flags | IS_OUTDATED : flags;
 }
 
+cman_set cman_nodelist_witnesses(const struct cman_nodelist *nodes, enum cman_witness_state state)
+{
+	cman_set set = 0;
+	u32 i;
+
+	for (i = 0; i < nodes->nr; i++)
+		if (nodes->node[i].witness >= state)
+			set |= cman_bit(i);
+	return set;
+}
+
 cman_set cman_nodes_with_outdated_nodelist(const struct cman_nodelist *nodes)
 {
 	cman_set set = 0;
@@ -280,7 +297,7 @@ void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nod
 		cman_put_varint(w, node->votes);
 		cman_put_varint(w, node->old_votes);
 		cman_put_u8(w, node->state | node_encoding_flags(node));
-		cman_put_u8(w, node->old_state);
+		cman_put_u8(w, node->old_state | node->witness << WITNESS_SHIFT);
 		cman_put_bytes(w, node->addr[0].ip, sizeof(node->addr[0].ip));
 		cman_put_u16(w, node->addr[0].port);
 		encode_secondary_link_addrs(w, node);
@@ -320,7 +337,9 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 		flags = cman_get_u8(r);
 		node->state = flags & STATE_MASK;
 		node->outdated = flags & IS_OUTDATED;
-		node->old_state = cman_get_u8(r);
+		packed = cman_get_u8(r);
+		node->old_state = packed & STATE_MASK;
+		node->witness = packed >> WITNESS_SHIFT;
 		cman_get_bytes(r, node->addr[0].ip, sizeof(node->addr[0].ip));
 		node->addr[0].port = cman_get_u16(r);
 		decode_secondary_link_addrs(r, node, flags);

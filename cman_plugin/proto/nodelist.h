@@ -35,6 +35,15 @@ enum cman_node_state {
 	CMAN_NODE_TOMBSTONE,
 };
 
+/* What the nodelist records about a witness. The state never goes back (safety.rst, T7). */
+enum cman_witness_state {
+	CMAN_WITNESS_NONE,
+	/* The node may join only as a witness, but an earlier incarnation may still be writing. */
+	CMAN_WITNESS_BOUND,
+	/* The node will never write again. */
+	CMAN_WITNESS_PROVEN,
+};
+
 /*
  * A removal notice informs a node of its deletion from the nodelist (safety.rst, T3). @proof is the
  * MAC that authenticates the notice. The cluster key may change before the deleted node runs again,
@@ -59,6 +68,7 @@ struct cman_node {
 	u8 state;
 	/* The node's state before the current change. This is 0 unless the nodelist is joint. */
 	u8 old_state;
+	u8 witness;	/* enum cman_witness_state */
 	/*
 	 * The node was missing when quorum was forced, and may still use the earlier nodelist
 	 * (safety.rst, T5).
@@ -148,6 +158,9 @@ bool cman_nodelist_preserves_indexes(const struct cman_nodelist *next,
 				     const struct cman_nodelist *nodes);
 /* Return the index of the node with the lowest ID in @set, which must not be empty. */
 u32 cman_index_of_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set);
+
+/* Return the witnesses that have reached @state. */
+cman_set cman_nodelist_witnesses(const struct cman_nodelist *nodes, enum cman_witness_state state);
 
 cman_set cman_nodes_with_outdated_nodelist(const struct cman_nodelist *nodes);
 /*

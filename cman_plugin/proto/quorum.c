@@ -20,8 +20,7 @@
  *    These nodes have been present since before the fences were requested, so no other partition
  *    can have readmitted a fenced node.
  *
- * A witness may be excused from these fences (safety.rst, P11). In return, a witness whose history
- * may have been abandoned must meet the last two conditions even if every acceptor has replied.
+ * A witness is excused from these fences (safety.rst, P11).
  *
  * With two_node there is no third node, and one vote is enough. For the proof, see
  * Documentation/internals/protocol.rst.
@@ -38,7 +37,7 @@ bool cman_acceptors_may_decide(const struct cman_config *config,
 		return true;
 	if (silent & ~count->ended)
 		return false;
-	if ((silent || count->abandoned) && !config->two_node) {
+	if (silent && !config->two_node) {
 		if (unanswered & ~count->present & ~count->fenced_all & ~count->excused)
 			return false;
 		present &= count->base;
@@ -47,55 +46,15 @@ bool cman_acceptors_may_decide(const struct cman_config *config,
 }
 
 /*
- * A witness cannot write, but its node could have rejoined as an ordinary node, in a view that this
- * node has missed. Excuse it only if no such view can have taken effect (safety.rst, P11):
- *
- *  - the silent acceptors cannot have decided anything, or
- *  - the witness is an acceptor, and they cannot have decided anything without it.
- *
- * The proof needs a node that the others can drop only as failed, and pass over only by fencing it.
- * This node is one, unless it is leaving or is a witness itself.
+ * A witness outside our view may have been admitted in a history that this cluster has abandoned.
+ * Nothing shows whether it was, so learn decisions only from the other members.
  */
-cman_set cman_excusable_witnesses(const struct cman_sm *sm, cman_set answered)
-{
-	cman_set silent = sm->members & ~answered, found = 0;
-	bool nothing_missed;
-	u32 i;
-
-	if (sm->config.witness || sm->leave.requested || sm->config.two_node)
-		return 0;
-	nothing_missed = cman_is_majority(sm, sm->all & ~silent);
-	if (nothing_missed)
-		found = sm->detect.witnesses & ~sm->members;
-	cman_for_each(i, silent)
-		if (sm->detect.peers[i].member.witness &&
-		    (nothing_missed || cman_is_majority(sm, answered | cman_bit(i))))
-			found |= cman_bit(i);
-	return found;
-}
-
-/* A member that was removed as failed may be running, and may never have learned of its removal. */
-bool cman_history_may_be_abandoned(const struct cman_sm *sm)
-{
-	u32 i;
-
-	for (i = 0; sm->config.witness && i < sm->state.nr_former; i++)
-		if (!sm->state.former[i].clean &&
-		    !cman_nodeid_is_deleted(&sm->config.nodes, sm->state.former[i].nodeid))
-			return true;
-	return false;
-}
-
 bool cman_is_dismissed_witness(const struct cman_sm *sm, u32 index, u64 incarnation)
 {
-	const struct cman_former_member *former;
-
-	if (!(sm->detect.witnesses & cman_bit(index)))
+	if (sm->role != CMAN_ROLE_MEMBER || !(sm->excused & cman_bit(index)))
 		return false;
-	if (sm->consensus.ended & cman_bit(index))
-		return cman_member_incarnation(sm, cman_nodeid(sm, index)) == incarnation;
-	former = cman_find_former_member(sm, cman_nodeid(sm, index));
-	return former && former->incarnation == incarnation;
+	return (sm->consensus.ended & cman_bit(index)) ||
+	       cman_member_incarnation(sm, cman_nodeid(sm, index)) != incarnation;
 }
 
 bool cman_paxos_quorum_reached(const struct cman_sm *sm, cman_set answered)
@@ -108,8 +67,7 @@ bool cman_paxos_quorum_reached(const struct cman_sm *sm, cman_set answered)
 		.present = cman_joiners_answered_last_challenge(sm),
 		.fenced_all = sm->recover.fenced_all,
 		.base = sm->recover.base,
-		.excused = cman_excusable_witnesses(sm, answered & sm->members),
-		.abandoned = cman_history_may_be_abandoned(sm),
+		.excused = sm->excused,
 	};
 
 	return cman_acceptors_may_decide(&sm->config, &count);

@@ -16,8 +16,7 @@
  *              after @ended last grew, and while the nodes in @base were present.
  * @base: acceptors and non-members that have been continuously present. While these nodes hold a
  *        majority, no other partition can admit a node.
- * @excused: missing witnesses that need no fence; see cman_excusable_witnesses()
- * @abandoned: true if the other nodes may have abandoned the history of these acceptors
+ * @excused: witnesses, which need no fence
  */
 struct cman_vote_count {
 	cman_set all;
@@ -28,17 +27,12 @@ struct cman_vote_count {
 	cman_set fenced_all;
 	cman_set base;
 	cman_set excused;
-	bool abandoned;
 };
 
 bool cman_acceptors_may_decide(const struct cman_config *config,
 			       const struct cman_vote_count *count);
 
-/* Return the witnesses that need no fence if only the acceptors in @answered reply. */
-cman_set cman_excusable_witnesses(const struct cman_sm *sm, cman_set answered);
-/* True if this node is a witness that the other nodes may have excused (safety.rst, P11). */
-bool cman_history_may_be_abandoned(const struct cman_sm *sm);
-/* True if @incarnation of node @index is a witness that was removed, or is being removed. */
+/* True if this member must not learn from @incarnation of node @index (safety.rst, P11). */
 bool cman_is_dismissed_witness(const struct cman_sm *sm, u32 index, u64 incarnation);
 
 /* True if the acceptors in @answered are enough to decide a value (safety.rst, P2 and P7). */

@@ -333,6 +333,7 @@ const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
 	const struct cman_nodelist *own = &sm->config.nodes;
 	struct cman_nodelist *next = &sm->reconfig.scratch;
 	int *result = &sm->out->result;
+	u32 i;
 
 	if (requested->nr > CMAN_NODES_MAX) {
 		*result = -EINVAL;
@@ -340,6 +341,8 @@ const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
 	}
 	*next = *requested;
 	nodelist_finalize_joint_config(next, 2);
+	cman_for_each(i, cman_indexes_below(next->nr))
+		next->node[i].witness = i < own->nr ? own->node[i].witness : CMAN_WITNESS_NONE;
 	carry_over_outdated_flags(sm, next);
 	save_votes_before_forced_quorum(sm, next);
 	next->origin = cman_initial_nodelist_digest(sm);
@@ -580,6 +583,41 @@ static bool all_members_outlived_request(const struct cman_sm *sm)
 	return true;
 }
 
+/*
+ * Return a joint nodelist that advances the recorded state of each witness among the members by one
+ * step, or NULL if no step is due (safety.rst, T7). Every configured node must be a member and have
+ * stored the previous step. No node can then start with a nodelist that lets the witness write.
+ */
+static const struct cman_nodelist *nodelist_that_records_witnesses(struct cman_sm *sm)
+{
+	const struct cman_nodelist *own = &sm->config.nodes;
+	cman_set witnesses = sm->config.witness ? cman_self_bit(sm) : 0;
+	struct cman_nodelist *next = &sm->reconfig.scratch;
+	u32 i;
+
+	cman_for_each(i, sm->members & ~cman_self_bit(sm)) {
+		if (!sm->detect.peers[i].member.knows_witnesses)
+			return NULL;
+		if (sm->detect.peers[i].member.witness)
+			witnesses |= cman_bit(i);
+	}
+	witnesses &= ~sm->excused;
+	if (!witnesses || sm->config.two_node ||
+	    cman_members_with_stored_version(sm, own->version) != sm->all)
+		return NULL;
+	*next = *own;
+	next->origin = cman_initial_nodelist_digest(sm);
+	next->forced = false;
+	carry_over_outdated_flags(sm, next);
+	save_votes_before_forced_quorum(sm, next);
+	cman_for_each(i, witnesses)
+		next->node[i].witness++;
+	if (!cman_nodelist_is_within_size_limit(sm, next))
+		return NULL;
+	nodelist_enter_joint_config(next, own);
+	return next;
+}
+
 const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -594,8 +632,9 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 		nodelist_finalize_joint_config(&reconfig->scratch, own->version + 1);
 		return &reconfig->scratch;
 	}
-	if (sm->now >= reconfig->until_ms || reconfig->requested.version != own->version + 1 ||
-	    !all_members_can_store_nodelist(sm) || !all_members_outlived_request(sm) ||
+	if (sm->now >= reconfig->until_ms || reconfig->requested.version != own->version + 1)
+		return nodelist_that_records_witnesses(sm);
+	if (!all_members_can_store_nodelist(sm) || !all_members_outlived_request(sm) ||
 	    !joint_nodelist_has_quorum(sm, &reconfig->requested))
 		return NULL;
 	return &reconfig->requested;

@@ -9,7 +9,6 @@
 #include "admit.h"
 #include "emit.h"
 #include "liveness.h"
-#include "quorum.h"
 #include "recover.h"
 
 static bool member_is_replaced_by_restart(struct cman_sm *sm, u32 index)
@@ -102,14 +101,14 @@ static bool may_start_prequorum_fencing(const struct cman_sm *sm)
 }
 
 /*
- * Return the witnesses to excuse now. Excuse a witness when it would otherwise be fenced, and only
- * if its vote is not needed: a joiner with its node ID could be a clone, and the node would then
- * vote in two partitions.
+ * Return the @silent witnesses to excuse now. Excuse a witness when it would otherwise be fenced,
+ * and only if its vote is not needed: a joiner with its node ID could be a clone, and the node
+ * would then vote in two partitions.
  */
 static cman_set witnesses_to_excuse(const struct cman_sm *sm, cman_set silent)
 {
-	cman_set witnesses = cman_excusable_witnesses(sm, sm->members & ~silent);
 	cman_set present = (sm->members & ~silent) | cman_joiners_answered_any_challenge(sm);
+	cman_set witnesses = sm->excused & silent;
 
 	if (!may_start_prequorum_fencing(sm) || !cman_has_enough_votes(sm, present & ~witnesses))
 		return 0;
@@ -138,7 +137,7 @@ static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 			newly_ended |= cman_bit(i);
 		}
 	}
-	newly_ended |= witnesses_to_excuse(sm, silent) & silent & ~recover->ended;
+	newly_ended |= witnesses_to_excuse(sm, silent) & ~recover->ended;
 	if (!newly_ended)
 		return 0;
 	recover->ended |= newly_ended;
@@ -250,8 +249,8 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 	 * After a delay, fence all absent nodes, because an unreachable member might have admitted
 	 * any of them to the cluster.
 	 */
-	set = sm->all & ~present & ~cman_excusable_witnesses(sm, sm->members & ~silent);
-	if ((silent || cman_history_may_be_abandoned(sm)) && !sm->config.two_node &&
+	set = sm->all & ~present & ~sm->excused;
+	if (silent && !sm->config.two_node &&
 	    sm->now - sm->recover.ended_ms >= 2 * cman_failure_timeout_ms(sm))
 		request_all_incarnation_fences(sm, set & ~sm->recover.fenced_all);
 }

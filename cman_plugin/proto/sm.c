@@ -85,13 +85,16 @@ static cman_set changed_nodelist_indexes(const struct cman_sm *sm,
 
 static void sm_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
-	cman_set renumbered = changed_nodelist_indexes(sm, nodes);
+	cman_set renumbered = changed_nodelist_indexes(sm, nodes), excused = sm->excused;
+	u32 i;
 
 	cman_admit_forget_joiners(sm, renumbered);
 	cman_members_set_nodelist(sm, nodes);
 	cman_detect_handle_nodelist_change(sm, renumbered);
 	cman_bootstrap_reset(sm, 0);
 	cman_log(sm, CMAN_LOG_NODELIST, sm->self, nodes->version, cman_set_to_u64(sm->eligible));
+	cman_for_each(i, sm->excused & sm->all & ~excused)
+		cman_log(sm, CMAN_LOG_WITNESS_PROVEN, i, 0, 0);
 }
 
 static void sm_request_nodelist_store(struct cman_sm *sm)
@@ -222,6 +225,7 @@ static enum cman_drop sm_try_become_member(struct cman_sm *sm, const struct cman
 	sm->role = CMAN_ROLE_MEMBER;
 	/* This may be a second cluster, which has formed since quorum was forced elsewhere. */
 	sm->join.met = 0;
+	sm->join.admitted_ms = sm->now;
 	sm->quorate.last_ms = sm->now;
 	cman_paxos_learn(&sm->paxos, msg->slot, msg->generation, msg->value,
 			 (u32)msg->value_len);
@@ -241,7 +245,8 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 		if (msg->role == CMAN_ROLE_MEMBER && !cman_self_is_removed(sm) &&
 		    !cman_has_removal_notice(sm))
 			cman_join_start_or_continue(sm, from->index);
-	} else if (cman_is_dismissed_witness(sm, from->index, from->incarnation)) {
+	} else if (msg->role == CMAN_ROLE_MEMBER &&
+		   cman_is_dismissed_witness(sm, from->index, from->incarnation)) {
 		cman_send_evicted_msg(sm, from);
 	} else if (cman_consensus_recv_hello(sm, from, msg)) {
 		sm->leave.mutually_fenced = true;
@@ -421,8 +426,7 @@ static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_eve
 		      cman_is_member(sm, from.index, from.incarnation);
 	if (sm->leave.lingering && msg.type != CMAN_MSG_HELLO)
 		return CMAN_DROP_STATE;
-	/* The witness may have a history that this cluster has abandoned (safety.rst, P11). */
-	if (msg.type != CMAN_MSG_HELLO &&
+	if (msg.type != CMAN_MSG_HELLO && msg.type != CMAN_MSG_JOIN &&
 	    cman_is_dismissed_witness(sm, from.index, from.incarnation))
 		return CMAN_DROP_STALE;
 	if (from.member)
@@ -561,6 +565,8 @@ static void sm_run_consensus(struct cman_sm *sm)
 
 static void sm_update_quorum_or_self_evict(struct cman_sm *sm)
 {
+	if (is_active_member(sm))
+		cman_leave_if_only_witnesses_remain(sm);
 	if (!is_active_member(sm))
 		return;
 	if (sm->leave.mutually_fenced)
@@ -612,7 +618,6 @@ static void sm_send_hello(struct cman_sm *sm)
 	msg.min_slot = cman_min_learned_slot(sm);
 	msg.votes = sm->quorate.votes;
 	msg.in_grace = sm->detect.in_grace;
-	msg.witnesses = sm->detect.witnesses;
 	msg.unknown_nodeid = sm->role == CMAN_ROLE_MEMBER ? 0 :
 							    cman_find_unknown_node_seen_locally(sm);
 	msg.progress_age_ms = (u32)min_t(u64, sm->progress_age_ms, ~0U);
@@ -647,6 +652,7 @@ void cman_sm_step(struct cman_sm *sm, const struct cman_event *event, struct cma
 	}
 	slot = sm->paxos.slot;
 	sm_handle_event(sm, event);
+	cman_join_abort_if_bound_as_witness(sm);
 	sm_propose_and_decide(sm, slot);
 	if (event->type == CMAN_EV_TICK && !sm->leave.lingering &&
 	    sm->role != CMAN_ROLE_ENDED)

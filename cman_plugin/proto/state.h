@@ -44,6 +44,7 @@ struct cman_track {
 	enum cman_role role;
 	bool stalled;
 	bool witness;
+	bool knows_witnesses;	/* the peer can decode a nodelist that records a witness */
 	u32 heartbeat_ms;
 	u32 dead_threshold;
 	enum cman_option mismatch;
@@ -83,8 +84,6 @@ struct cman_detect {
 	cman_set lost;		/* nodes that the transport reported as disconnected */
 	cman_set unreachable;	/* peers that timed out, are stalled, or are in @lost */
 	cman_set duplicates;	/* nodes with two live incarnations */
-	/* Nodes that were witnesses when last heard, here or by a peer. Only a hint. */
-	cman_set witnesses;
 	cman_set dead;		/* members that most other members cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
 	u64 starved_ms;		/* when the local heartbeat timer last ran late */
@@ -221,6 +220,7 @@ struct cman_joining {
 	u64 discovery_start_ms;
 	u64 cluster_rx_ms;	/* time of the last HELLO from a member of any cluster */
 	u64 since_ms;		/* when the current join attempt started */
+	u64 admitted_ms;	/* when this node became a member */
 	/*
 	 * True if a cluster exists but did not answer our JOINs. This node may then form a new
 	 * cluster.
@@ -296,6 +296,7 @@ struct cman_sm {
 	u32 self;		/* index of the local node */
 	cman_set all;		/* all nodes in the nodelist, except tombstones */
 	cman_set eligible;	/* nodes in @all that may become members */
+	cman_set excused;	/* nodes that never need a fence (safety.rst, P11) */
 
 	/* Data of the event being processed. */
 	u64 now;

@@ -273,6 +273,10 @@ int cman_format_refusal(const struct cman_action *action, char *text, size_t len
 		scnprintf(text, len,
 			  "the cluster continued without this node before it had finished joining; join again");
 		return -ESTALE;
+	case CMAN_OPT_WITNESS:
+		scnprintf(text, len,
+			  "this node ID belongs to a witness; restore \"witness = 1\" in fence.conf, or remove the node and add it with a new ID");
+		return -EINVAL;
 	default:
 		if (format_heartbeat_option(action->refused.option, action->refused.timing, timing,
 					    sizeof(timing)))
@@ -374,6 +378,9 @@ static const char * const log_lines[] = {
 		"ignoring forced nodelist version $a because this node may be in a second cluster; reboot this node so that it can rejoin",
 	[CMAN_LOG_OUTDATED] =
 		"leaving the cluster: quorum is lost, and the restarted nodes needed to regain it have a newer or conflicting nodelist",
+	[CMAN_LOG_WITNESS_PROVEN] = "$n is recorded as a witness, and no longer needs a fence",
+	[CMAN_LOG_ONLY_WITNESSES] =
+		"the last storage node has left, so this witness leaves too, and can help to form a new cluster",
 	[CMAN_LOG_LINK_UP] = "link $a from $n is up again",
 	[CMAN_LOG_LINK_UNSTABLE] =
 		"link $a from $n is losing packets; check its cables and switches",

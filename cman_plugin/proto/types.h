@@ -107,6 +107,7 @@ enum cman_option {
 	/* The remaining values are refusal reasons, not options: */
 	CMAN_OPT_NODEID_IN_USE,		/* another running node has this node ID */
 	CMAN_OPT_INCARNATION_ENDED,	/* the node must rejoin as a new incarnation */
+	CMAN_OPT_WITNESS,		/* the node may join only as a witness */
 	CMAN_OPT_COUNT
 };
 
@@ -277,6 +278,8 @@ enum cman_log_code {
 	CMAN_LOG_FORCE_INCOMPLETE,	/* a: version of the forced nodelist */
 	CMAN_LOG_FORCE_SECOND_CLUSTER,	/* a: version of the forced nodelist */
 	CMAN_LOG_OUTDATED,
+	CMAN_LOG_WITNESS_PROVEN,	/* nodeid: the witness */
+	CMAN_LOG_ONLY_WITNESSES,
 	CMAN_LOG_LINK_UP,		/* nodeid: the peer, a: link number */
 	CMAN_LOG_LINK_UNSTABLE,		/* nodeid: the peer, a: link number */
 	CMAN_LOG_LINK_DOWN,		/* nodeid: the peer, a: link number */

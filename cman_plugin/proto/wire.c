@@ -116,7 +116,7 @@ void cman_options_from_config(struct cman_options *options, const struct cman_co
 	options->stall_ms = config->stall_ms;
 	options->formation_wait_ms = config->formation_wait_ms;
 	options->flags = (two_node ? CMAN_OPTF_TWO_NODE : 0) |
-			 (config->witness ? CMAN_OPTF_WITNESS : 0) |
+			 (config->witness ? CMAN_OPTF_WITNESS : 0) | CMAN_OPTF_KNOWS_WITNESSES |
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0) |
 			 (config->tie_breaker ? CMAN_OPTF_TIE_BREAKER : 0);
 }
@@ -166,8 +166,6 @@ static void encode_hello(struct cman_writer *w, const struct cman_msg *msg)
 	cman_put_varint(w, msg->version);
 	if (msg->version)
 		cman_put_u64(w, msg->origin);
-	if (msg->witnesses)
-		cman_put_varint(w, cman_set_to_u64(msg->witnesses));
 }
 
 static void decode_hello(struct cman_reader *r, struct cman_msg *msg)
@@ -190,8 +188,6 @@ static void decode_hello(struct cman_reader *r, struct cman_msg *msg)
 	msg->stored = cman_get_varint(r, U64_MAX);
 	msg->version = cman_get_varint(r, U64_MAX);
 	msg->origin = msg->version ? cman_get_u64(r) : msg->options.nodelist_digest;
-	if (r->len)
-		msg->witnesses = cman_set_from_u64(cman_get_varint(r, U64_MAX));
 }
 
 static void encode_join_info(struct cman_writer *w, const struct vcs_join_info *join_info)

@@ -130,7 +130,9 @@ struct cman_options {
 #define CMAN_OPTF_TWO_NODE	(1U << 0)
 #define CMAN_OPTF_REBOOT_FENCES	(1U << 1)
 #define CMAN_OPTF_TIE_BREAKER	(1U << 2)
-#define CMAN_OPTF_WITNESS	(1U << 3)	/* describes the sender, and need not match */
+/* The remaining flags describe the sender, and need not match. */
+#define CMAN_OPTF_WITNESS	(1U << 3)
+#define CMAN_OPTF_KNOWS_WITNESSES (1U << 4)	/* can decode cman_node.witness */
 
 void cman_options_from_config(struct cman_options *options, const struct cman_config *config);
 /* Return the first option that differs, or CMAN_OPT_NONE. */
@@ -157,7 +159,6 @@ enum cman_option cman_options_find_mismatch(const struct cman_options *a,
  * @decided: ACCEPT: last slot decided under this ballot, or 0
  * @votes: HELLO: votes of the members present, including the sender
  * @in_grace: HELLO: members that are in their grace period after a loss of quorum
- * @witnesses: HELLO: nodes whose last known incarnation was a witness; omitted if there are none
  * @unknown_nodeid: HELLO: an unknown node that keeps the sender from bootstrapping, or 0
  * @stored: HELLO: version of the nodelist on the sender's disk, plus 1; 0 if none
  * @version: HELLO: version of the sender's nodelist
@@ -194,7 +195,6 @@ struct cman_msg {
 	u32 votes;
 	u32 unknown_nodeid;
 	cman_set in_grace;
-	cman_set witnesses;
 	u64 stored;
 	u64 version;
 	u64 origin;

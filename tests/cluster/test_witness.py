@@ -15,9 +15,6 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, persistent=True, providers=['cman'], 
 
 STORAGE_NODES = 1, 2
 WITNESS = 3
-AGENT_THAT_REPORTS_OFF = '''#!/bin/sh
-! grep -q ^action=status || exit 2
-'''
 
 
 def start_with_witness(lab):
@@ -43,6 +40,9 @@ def start_with_witness(lab):
     configuration.install(lab.hosts[WITNESS], {path: first.read_bytes(path) for path in paths})
     configuration.start_unit(lab.hosts[WITNESS])
     cluster.wait_members(lab.nodeids)
+    configuration.wait_output(first, 'log', 'is recorded as a witness')
+    # Let the nodes complete that change of the nodelist.
+    lab.sleep(2)
     lab.run_on_all('exec sync')
     return cluster, filesystem
 
@@ -55,6 +55,18 @@ def boot_and_start_unit(cluster, *nodeids):
         node.prepare()
         configuration.install(node.host, {configuration.FENCE_CONF: fence_conf})
         configuration.start_unit(node.host)
+
+
+def bring_witness_back(cluster, partitioned, since):
+    lab = cluster.lab
+    if partitioned:
+        lab.network.heal()
+        # systemd restarts the unit of an evicted node.
+        lab.wait_for('no longer a member', WITNESS, 'unit', since)
+        configuration.start_unit(lab.hosts[WITNESS])
+    else:
+        boot_and_start_unit(cluster, WITNESS)
+    configuration.wait_members(lab.hosts[1], lab.nodeids)
 
 
 def fence_attempts(lab, nodeid):
@@ -96,26 +108,6 @@ def test_check_does_not_expect_the_witness_to_host_guests(lab):
     assert 'node2 cannot host guests' in report and 'node3 cannot host guests' not in report
 
 
-def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
-    """A witness must not join a "distrust:" group, or its failure would require a fence."""
-    cluster, filesystem = start_with_witness(lab)
-    witness = cluster[WITNESS]
-    witness.fenced.kill()
-    witness.fenced.wait()
-    witness.host.put('/tmp/agent', AGENT_THAT_REPORTS_OFF, 0o755)
-    witness.host.run('mount --bind /tmp/agent /usr/sbin/fence_lab')
-    witness.host.spawn('exec vcs-fenced -f', 'fenced')
-    lab.wait_for('reported "off" while the node was running', WITNESS, 'fenced')
-    assert 'distrust:' not in witness.host.run('vcsctl listener list lab'), \
-        'the witness has joined a group'
-
-    witness.host.kill()
-    cluster.wait_members(STORAGE_NODES)
-    # Mount again to verify that no fence is pending: a pending fence would block the mount.
-    filesystem.unmount(*STORAGE_NODES)
-    filesystem.mount(*STORAGE_NODES)
-
-
 def test_witness_cannot_use_shared_resources(lab):
     """The members do not fence a witness that has rebooted, so it must never write."""
     cluster, filesystem = start_with_witness(lab)
@@ -127,8 +119,7 @@ def test_witness_cannot_use_shared_resources(lab):
     filesystem.write_on_all([1])
 
 
-@pytest.mark.slow
-def test_node_that_is_declared_a_witness_while_it_writes_is_never_assumed_to_be_off(lab):
+def declare_a_writer_a_witness(lab):
     cluster = configuration.start_cluster(lab)
     gfs2.start_dlmd(cluster)
     filesystem = gfs2.Gfs2(cluster)
@@ -137,6 +128,13 @@ def test_node_that_is_declared_a_witness_while_it_writes_is_never_assumed_to_be_
     fence_conf = configuration.fence_conf(*STORAGE_NODES) + f'[node {WITNESS}]\nwitness = 1\n'
     for host in lab.hosts.values():
         configuration.install(host, {configuration.FENCE_CONF: fence_conf})
+    lab.run_on_all('exec sync')
+    return cluster, filesystem
+
+
+@pytest.mark.slow
+def test_node_that_is_declared_a_witness_while_it_writes_is_never_assumed_to_be_off(lab):
+    cluster, filesystem = declare_a_writer_a_witness(lab)
     cluster[1].vcsctl_must_fail('check', 'is a witness, but is a member of group dlm')
     cluster[1].vcsctl_must_fail('node set lab node3 fence', 'node3 cannot become a witness')
 
@@ -172,21 +170,78 @@ def test_cluster_resumes_if_the_witness_restarts_while_a_storage_node_is_down(la
     assert not fence_attempts(lab, WITNESS)
 
 
-@pytest.mark.slow
-def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
-    cluster, filesystem = start_with_witness(lab)
-    # A host's next join waits for all nodes, unless the host has recorded in lab.bootstrapped that
-    # all nodes have been members.
-    lab.run_on_all(f'until grep -qF {lab.hosts[WITNESS].address} /var/lib/vcs/lab.bootstrapped; '
-                   'do sleep 5; done', timeout=120)
-    for host in lab.hosts.values():
-        host.kill()
+def power_cycle_storage_nodes(cluster):
+    for nodeid in STORAGE_NODES:
+        cluster.lab.hosts[nodeid].kill()
     boot_and_start_unit(cluster, *STORAGE_NODES)
-    configuration.wait_output(lab.hosts[1], 'status', 'vcsctl fence confirm node3', 180)
+
+
+@pytest.mark.parametrize('witness', ['off', pytest.param('partitioned', marks=pytest.mark.slow)])
+def test_storage_nodes_start_without_the_witness(lab, witness):
+    cluster, filesystem = start_with_witness(lab)
+    filesystem.create_file_only_in_journal(2)
+    since = lab.cursor()
+    if witness == 'off':
+        lab.hosts[WITNESS].kill()
+    else:
+        lab.network.partition(STORAGE_NODES, [WITNESS])
+    power_cycle_storage_nodes(cluster)
+    lab.sleep(20)
+    status = cluster[1].vcsctl('status')[1]
+    assert 'member, quorate' in status and 'fence confirm' not in status, \
+        f'the storage nodes wait for the witness: {status}'
+    gfs2.start_dlmd(cluster, *STORAGE_NODES)
+    filesystem.mount(*STORAGE_NODES)
+    filesystem.verify_synced_writes(1)
+
+    # The new cluster, which has never heard the witness, survives the loss of its majority.
+    lab.hosts[2].kill()
+    configuration.wait_output(lab.hosts[1], 'status', 'NOT quorate')
+    boot_and_start_unit(cluster, 2)
+    cluster.wait_fenced(2, since)
+    boot_and_start_unit(cluster, 2)
+    configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
+    filesystem.write_on_all([1])
+
+    bring_witness_back(cluster, witness == 'partitioned', since)
+    filesystem.write_on_all([1])
+    assert not fence_attempts(lab, 1) and not fence_attempts(lab, WITNESS)
+
+
+@pytest.mark.slow
+def test_new_cluster_waits_for_a_declared_witness_that_still_writes(lab):
+    cluster, filesystem = declare_a_writer_a_witness(lab)
+    lab.network.partition(STORAGE_NODES, [WITNESS])
+    power_cycle_storage_nodes(cluster)
+    lab.sleep(90)
+    assert 'a witness cannot be fenced' in cluster[1].vcsctl('status')[1]
+    lab.hosts[WITNESS].kill()
     lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
     gfs2.start_dlmd(cluster, *STORAGE_NODES)
     filesystem.mount(*STORAGE_NODES)
     filesystem.write_on_all(STORAGE_NODES)
+
+
+@pytest.mark.slow
+def test_witness_outlasts_a_shutdown_of_the_storage_nodes_but_cannot_become_one(lab):
+    cluster, filesystem = start_with_witness(lab)
+    witness, since = lab.hosts[WITNESS], lab.cursor()
+    filesystem.unmount(*STORAGE_NODES)
+    for nodeid in STORAGE_NODES:
+        lab.hosts[nodeid].run('exec vcsctl cluster down lab', 120)
+    lab.wait_for('no longer a member', WITNESS, 'unit', since)
+    assert 'the last storage node has left' in cluster[WITNESS].vcsctl('log')[1]
+
+    fence_conf = witness.read_bytes(configuration.FENCE_CONF)
+    configuration.install(witness, {configuration.FENCE_CONF: configuration.fence_conf(1, 2, 3)})
+    status, output = witness.try_run('exec vcsctl cluster up lab', 120)
+    assert status == 2 and 'add it with a new ID' in output, output
+
+    configuration.install(witness, {configuration.FENCE_CONF: fence_conf})
+    for host in lab.hosts.values():
+        configuration.start_unit(host)
+    configuration.wait_members(witness, lab.nodeids)
+    assert not lab.events.find('^off', source='power')
 
 
 @pytest.mark.slow
@@ -212,14 +267,7 @@ def test_storage_nodes_resume_while_the_witness_stays_down(lab, failure):
     filesystem.write_on_all([1])
     filesystem.verify_synced_writes(1)
 
-    if failure == 'partitioned':
-        lab.network.heal()
-        # systemd restarts the unit of an evicted node.
-        lab.wait_for('no longer a member', WITNESS, 'unit', since)
-        configuration.start_unit(lab.hosts[WITNESS])
-    else:
-        boot_and_start_unit(cluster, WITNESS)
-    configuration.wait_members(lab.hosts[1], lab.nodeids)
+    bring_witness_back(cluster, failure == 'partitioned', since)
     filesystem.write_on_all([1])
     assert not fence_attempts(lab, 1) and not fence_attempts(lab, WITNESS)
 
@@ -290,7 +338,8 @@ def test_witness_does_not_fence_its_peer_in_two_node_mode(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(dlm=False)
-@pytest.mark.parametrize('old', [[WITNESS], STORAGE_NODES], ids=['old-witness', 'old-members'])
+@pytest.mark.parametrize('old', [[WITNESS], STORAGE_NODES, [2]],
+                         ids=['old-witness', 'old-members', 'one-old-member'])
 def test_witness_joins_during_a_rolling_upgrade(lab, old):
     """These nodes have this tree's tools, but still the modules of the previous release."""
     for host in (lab.hosts[nodeid] for nodeid in old):
@@ -307,3 +356,6 @@ def test_witness_joins_during_a_rolling_upgrade(lab, old):
     for host in lab.hosts.values():
         configuration.wait_members(host, lab.nodeids)
     lab.hosts[WITNESS].run('exec vcsctl cluster up lab')
+    # The previous release cannot read a nodelist that records a witness.
+    lab.sleep(5)
+    lab.run_on_all('[ ! -e /etc/vcs/lab.nodelist ] && vcsctl status | grep "member, quorate"')

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests recovery after the loss of a majority of the Paxos acceptors (safety.rst, P7). */
-#include "cman_plugin/proto/quorum.h"
 #include "sm_world.h"
 #include "suite.h"
 
@@ -661,81 +660,6 @@ static void ended_acceptor_is_not_listed_as_fenced_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_require_action(test, node, CMAN_ACT_VIEW, 0)->fenced, 0);
 }
 
-/* Form a cluster of @nr nodes, the last of which is a witness. */
-static struct sm_world *form_with_witness(struct kunit *test, u32 nr)
-{
-	struct sm_world *w = sm_world_create(test, nr, false);
-	u32 i;
-
-	w->config.reboot_fences = true;
-	sm_start_nodes(w, nr - 1, 100);
-	w->config.witness = true;
-	sm_start_node(w, nr - 1, 200);
-	w->config.witness = false;
-	sm_run_ticks(w, 60);
-	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[nr - 1]).quorate);
-	for (i = 0; i < nr; i++)
-		w->nodes[i].nr_seen = 0;
-	return w;
-}
-
-static void reboot_and_expect_to_resume(struct sm_world *w, u32 n, u32 survivor)
-{
-	sm_start_node(w, n, w->nodes[n].load_id + 1000);
-	sm_run_ticks(w, 80);
-	KUNIT_EXPECT_TRUE(w->test, sm_status_of(&w->nodes[n]).quorate);
-	KUNIT_EXPECT_NULL(w->test, sm_find_action(&w->nodes[survivor], CMAN_ACT_FENCE, 0));
-}
-
-/* In the last step, node 2 knows of the witness only from node 1. */
-static void storage_nodes_resume_while_the_witness_stays_down_test(struct kunit *test)
-{
-	struct sm_world *w = form_with_witness(test, 3);
-
-	w->nodes[2].off = true;
-	reboot_and_expect_to_resume(w, 1, 0);
-	reboot_and_expect_to_resume(w, 1, 0);
-	reboot_and_expect_to_resume(w, 0, 1);
-}
-
-/* Nodes 2 to 4 could have removed the witness, and admitted its node as a writer. */
-static void witness_is_not_excused_if_others_could_decide_without_it_test(struct kunit *test)
-{
-	struct sm_world *w = form_with_witness(test, 5);
-	const struct cman_sm *sm = w->nodes[0].sm;
-
-	KUNIT_EXPECT_EQ(test, cman_excusable_witnesses(sm, 0x03), 0x10);
-	KUNIT_EXPECT_EQ(test, cman_excusable_witnesses(sm, 0x01), 0);
-	sm_crash_node(w, 4, 30);
-	KUNIT_EXPECT_EQ(test, cman_excusable_witnesses(sm, 0x03), 0x10);
-	KUNIT_EXPECT_EQ(test, cman_excusable_witnesses(sm, 0x01), 0);
-}
-
-static void leaving_node_or_witness_excuses_no_witness_test(struct kunit *test)
-{
-	struct sm_world *w = form_with_witness(test, 3);
-	struct cman_event leave = { .type = CMAN_EV_LEAVE };
-
-	KUNIT_EXPECT_EQ(test, cman_excusable_witnesses(w->nodes[1].sm, 0x02), 0x04);
-	sm_send_event(w, 1, &leave);
-	KUNIT_EXPECT_EQ(test, cman_excusable_witnesses(w->nodes[1].sm, 0x02), 0);
-	w->nodes[0].sm->config.witness = true;
-	KUNIT_EXPECT_EQ(test, cman_excusable_witnesses(w->nodes[0].sm, 0x01), 0);
-}
-
-/* The joiner could be another host, while the witness still votes with node 2. */
-static void witness_is_not_excused_with_the_vote_of_its_own_node_test(struct kunit *test)
-{
-	struct sm_world *w = form_with_witness(test, 3);
-
-	w->nodes[1].off = true;
-	w->same_machine_id = true;
-	sm_start_node(w, 2, 300);
-	sm_run_ticks(w, 60);
-	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).joining, 0x04);
-	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->recover.ended, 0);
-}
-
 static struct kunit_case cman_recover_cases[] = {
 	KUNIT_CASE(two_node_survivor_is_quorate_after_fence_test),
 	KUNIT_CASE(peer_that_sends_after_fence_is_fenced_again_test),
@@ -757,10 +681,6 @@ static struct kunit_case cman_recover_cases[] = {
 	KUNIT_CASE(next_view_lists_node_fenced_by_a_minority_test),
 	KUNIT_CASE(ended_acceptor_is_not_listed_as_fenced_test),
 	KUNIT_CASE(storage_fenced_leader_is_evicted_test),
-	KUNIT_CASE(storage_nodes_resume_while_the_witness_stays_down_test),
-	KUNIT_CASE(witness_is_not_excused_if_others_could_decide_without_it_test),
-	KUNIT_CASE(leaving_node_or_witness_excuses_no_witness_test),
-	KUNIT_CASE(witness_is_not_excused_with_the_vote_of_its_own_node_test),
 	{}
 };
 

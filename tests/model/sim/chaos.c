@@ -78,6 +78,19 @@ static void choose_fault_rates(struct sim *sim)
 	}
 }
 
+/* For a scenario that injects its own faults, and checks liveness after each of them. */
+void sim_disable_random_faults(struct sim *sim)
+{
+	sim->adversary = false;
+	sim->storage_fence = false;
+	sim->fence_fail = 0;
+	sim->fence_ms = 500;
+	sim->rejoin_ms = 1000;
+	sim->loss = 0;
+	sim->reorder = 0;
+	sim->delay_max = 1 + sim_random_below(sim, 30);
+}
+
 /* Some seeds run a special scenario, which overrides the random configuration. */
 static void choose_scenario(struct sim *sim)
 {
@@ -100,7 +113,9 @@ static void choose_scenario(struct sim *sim)
 	else if (sim->reconfig)
 		sim_reconfig_setup(sim);
 	if (sim->witness && !sim->power_cuts && sim->n > 2 && !sim->scripted && !sim->fault_free) {
-		sim->witnesses = BIT_ULL(sim->n - 1);
+		u64 first = sim_machines_eligible_to_join(sim);
+
+		sim->witnesses = BIT_ULL(sim->reconfig ? __ffs64(first) : sim->n - 1);
 		sim->unfenceable |= sim->witnesses;
 	}
 }
@@ -115,7 +130,7 @@ static void init_machines(struct sim *sim)
 		sim->machines[i].inc = ~0U;
 		sim->machines[i].load_id = sim_random(sim) | 1;
 		memcpy(sim->machines[i].machine_id, id, VCS_MACHINE_ID_LEN);
-		if (sim->fault_free || sim->power_cuts)
+		if (sim->fault_free || sim->power_cuts || sim->lost_witness)
 			continue;
 		sim_schedule_event(sim, SIM_START, sim_random_below(sim, sim_chance(sim, 850) ?
 								    2000 : 15000))->node = i;

@@ -151,8 +151,8 @@ static void check_view_member(struct sim *sim, const struct sim_view *now,
 
 	if (!inc)
 		model_fail("the view contains an unknown incarnation");
-	/* A storage-fenced node may go on publishing its own views, but cannot write. */
-	if (sim->storage_fence && inc->fenced)
+	/* A storage-fenced node or an excused witness may publish more views, but cannot write. */
+	if ((sim->storage_fence && inc->fenced) || inc->excused)
 		return;
 	if (inc->departed && (inc->departed->uuid == now->uuid ||
 			      (inc->uuid != ~0U &&

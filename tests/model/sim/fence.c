@@ -27,6 +27,20 @@ void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 nodeid,
 	event->a = cookie;
 }
 
+/* Unlike the real core, its model can start to fence a node that is just being admitted. */
+bool sim_agent_runs_for(struct sim *sim, u32 node)
+{
+	u32 i;
+
+	for (i = 0; i < sim->n; i++) {
+		const struct sim_inc *inc = sim_current_incarnation(sim, i);
+
+		if (inc && inc->core->agents[node])
+			return true;
+	}
+	return false;
+}
+
 /* A power fence reboots the machine. A storage fence leaves the machine running. */
 static void fence_machine(struct sim *sim, u32 node)
 {

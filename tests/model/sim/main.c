@@ -190,7 +190,10 @@ static void require_coverage(const struct sim *sim)
 	if (sim->lost_witness) {
 		model_require_coverage("resumed without the witness");
 		model_require_coverage("witness with an abandoned view");
-		model_require_coverage("witness alone in an abandoned view");
+		model_require_coverage("cold start beside a running witness");
+		model_require_coverage("witness admitted in an abandoned view");
+		model_require_coverage("lone witness leaves");
+		model_require_coverage("witness refused as a writer");
 		model_require_coverage("witness continues after fencing the survivors");
 		model_require_coverage("former witness writes");
 		return;
@@ -258,7 +261,7 @@ static bool setup_simulation(void)
 {
 	u32 nodes = simulation.force_nodes;
 
-	simulation.reconfig |= simulation.power_cuts;
+	simulation.reconfig |= simulation.power_cuts || simulation.lost_witness;
 	require_coverage(&simulation);
 	return !nodes || (nodes >= 2 && nodes <= SIM_NODES && !simulation.reconfig);
 }

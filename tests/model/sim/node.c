@@ -40,7 +40,7 @@ static void fill_prev_incarnations(const struct sim *sim, u32 node, struct vcs_j
 		 * The core also lists the last attempt to join. Omitting it merely causes more
 		 * fences, which matters only when liveness is checked.
 		 */
-		if (!inc->up && sim->power_cuts)
+		if (!inc->up && (sim->power_cuts || sim->lost_witness))
 			info->prev_incarnations[1] = inc->incarnation;
 	}
 }
@@ -203,6 +203,9 @@ static void count_log_coverage(struct sim *sim, const struct cman_action *action
 		break;
 	case CMAN_LOG_SELF_EVICT:
 		model_cover("weaker cluster abandoned", 1);
+		break;
+	case CMAN_LOG_ONLY_WITNESSES:
+		model_cover("lone witness leaves", 1);
 		break;
 	case CMAN_LOG_OUTDATED:
 		model_cover("member with an outdated nodelist left", 1);
@@ -419,6 +422,11 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 		sim_trace(sim, inc, "join refused because of option %u", action->refused.option);
 		if (action->refused.option < CMAN_OPT_NODEID_IN_USE)
 			model_fail("a join was refused although the options match");
+		/* The administrator follows the advice in the error message. */
+		if (action->refused.option == CMAN_OPT_WITNESS) {
+			model_cover("witness refused as a writer", 1);
+			sim->witnesses |= BIT_ULL(inc->node);
+		}
 		end_incarnation_and_rejoin(sim, inc, 50 + sim_random_below(sim, 500));
 		break;
 	case CMAN_ACT_SUBMIT_READY:

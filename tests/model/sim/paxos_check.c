@@ -128,15 +128,18 @@ static void check_joiners_admitted(struct sim *sim, const struct sim_inc *inc,
 	}
 }
 
-/* A running witness in @ended keeps a history that may be abandoned (safety.rst, P11). */
+/*
+ * A witness in @ended or outside the proposer's view may have a history that is being abandoned
+ * (safety.rst, P11).
+ */
 static void mark_excused_witnesses(struct sim *sim, const struct sim_inc *proposer, u64 ended)
 {
 	u32 i;
 
-	cman_for_each(i, ended) {
+	for (i = 0; ended && i < sim->n; i++) {
 		struct sim_inc *inc = sim_current_incarnation(sim, i);
 
-		if (inc && inc->witness && inc->incarnation == proposer->acceptor_incs[i])
+		if (inc && inc->witness && ((ended | ~proposer->acceptors) & BIT_ULL(i)))
 			inc->excused = true;
 	}
 }

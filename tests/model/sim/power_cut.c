@@ -35,31 +35,16 @@ static struct {
 void sim_power_cut_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
-	u32 nr = sim->witness ? 3U + 2 * sim_chance(sim, 200) : 2 + sim_random_below(sim, 4), i;
+	u32 nr = sim->witness ? 3U + 2 * sim_chance(sim, 200) : 2 + sim_random_below(sim, 4);
 
 	/* The last machine is a spare, which the change may add. */
 	sim->n = nr + 1;
-	memset(&config->nodes, 0, sizeof(config->nodes));
-	for (i = 0; i < sim->n; i++)
-		cman_nodelist_add(&config->nodes, 1 + i, 1);
-	for (i = 0; i < nr; i++)
-		cman_nodelist_add(&sim->newest, 1 + i, 1);
-	for (i = 0; i < nr; i++) {
-		sim->machines[i].disk = sim->newest;
-		sim_schedule_event(sim, SIM_START, 0)->node = i;
-	}
-	sim_update_majority_stored_version(sim);
+	sim_start_first_machines(sim, nr);
 	config->two_node = nr == 2;
 	config->wait_for_all = false;
 	sim->witnesses = sim->witness ? BIT_ULL(nr - 1) : 0;
 	sim->unfenceable = sim->witnesses;
-	sim->storage_fence = false;
-	sim->fence_fail = 0;
-	sim->fence_ms = 500;
-	sim->rejoin_ms = 1000;
-	sim->loss = 0;
-	sim->reorder = 0;
-	sim->delay_max = 1 + sim_random_below(sim, 30);
+	sim_disable_random_faults(sim);
 	sim->slow_io = 0;
 	cut.switched_on = BIT_ULL(nr) - 1;
 	cut.deadline = RESUME_MS;
@@ -155,35 +140,9 @@ static bool witness_is_missing(struct sim *sim)
 	return sim->witnesses & ~machines_to_resume(sim);
 }
 
-/*
- * A missing witness needs an administrator unless the surviving members can rule out that its node
- * has become a writer (safety.rst, P11). A new cluster never can.
- */
-static bool survivors_can_excuse_witness(struct sim *sim)
-{
-	const struct cman_nodelist *list = newest_running_nodelist(sim);
-	u64 survivors = 0, view = 0;
-	u32 i, k;
-
-	cman_for_each(i, machines_to_resume(sim)) {
-		const struct sim_inc *inc = cut.members[i];
-
-		if (!inc || !inc->up || !inc->core->has_state)
-			continue;
-		for (k = 0; k < inc->core->nr_fences; k++)
-			if (!inc->core->fences[k].fenced &&
-			    (sim->witnesses & BIT_ULL(inc->core->fences[k].nodeid - 1)))
-				return false;
-		survivors |= BIT_ULL(i);
-		view |= inc->acceptors;
-	}
-	return survivors && (sim_is_majority(sim, list, survivors | ~view) ||
-			     sim_is_majority(sim, list, survivors | (view & sim->witnesses)));
-}
-
 static bool can_resume_unattended(struct sim *sim)
 {
-	if (!cut.switched_on || (witness_is_missing(sim) && !survivors_can_excuse_witness(sim)))
+	if (!cut.switched_on)
 		return false;
 	return has_two_node_member(sim) ||
 	       sim_is_majority(sim, newest_running_nodelist(sim), machines_to_resume(sim));
@@ -212,20 +171,6 @@ static void check_members_survived(void)
 			model_fail("healthy member %u was evicted or fenced", i + 1);
 }
 
-/* Unlike the real core, its model can start to fence a node that is just being admitted. */
-static bool fence_agent_runs_for(struct sim *sim, u32 node)
-{
-	u32 i;
-
-	for (i = 0; i < sim->n; i++) {
-		const struct sim_inc *inc = sim_current_incarnation(sim, i);
-
-		if (inc && inc->core->agents[node])
-			return true;
-	}
-	return false;
-}
-
 static void start_round(struct sim *sim, u64 off, u64 on)
 {
 	u32 i;
@@ -240,7 +185,7 @@ static void start_round(struct sim *sim, u64 off, u64 on)
 		struct sim_inc *inc = sim_current_incarnation(sim, i);
 
 		cut.members[i] = NULL;
-		if (inc && inc->core->joined && !fence_agent_runs_for(sim, i))
+		if (inc && inc->core->joined && !sim_agent_runs_for(sim, i))
 			cut.members[i] = inc;
 	}
 	switch_on(sim, on);
@@ -254,10 +199,10 @@ static void start_change(struct sim *sim)
 {
 	cut.phase = CHANGING;
 	cut.deadline = sim->now + (sim_chance(sim, 300) ? sim_random_below(sim, 200) : CHANGE_MS);
-	cut.version = 1 + sim_random_below(sim, 2);
+	cut.version = sim->newest.version + 1 + sim_random_below(sim, 2);
 	if (sim_chance(sim, 400))
 		cut.late = BIT_ULL(sim_random_below(sim, sim->n - 1));
-	if (cut.version == 1)
+	if (cut.version % 2)
 		sim->slow_disks = sim_random(sim) | sim_random(sim);
 	request_change(sim);
 }
@@ -340,7 +285,7 @@ void sim_power_cut_step(struct sim *sim)
 		finish_round_if_settled(sim);
 	else if (cut.phase == CHANGING)
 		continue_change(sim);
-	else if (has_resumed(sim))
+	else if (has_resumed(sim) && sim_witness_is_proven(sim, cut.switched_on))
 		start_change(sim);
 	else if (sim->now >= cut.deadline)
 		model_fail("the cluster did not form");

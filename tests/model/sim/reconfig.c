@@ -80,6 +80,23 @@ void sim_reconfig_setup(struct sim *sim)
 		sim_schedule_event(sim, SIM_START, 0)->node = i;
 }
 
+/* Of sim->n machines, put the first @nr into the initial nodelist and boot them. */
+void sim_start_first_machines(struct sim *sim, u32 nr)
+{
+	u32 i;
+
+	memset(&sim->config.nodes, 0, sizeof(sim->config.nodes));
+	for (i = 0; i < sim->n; i++)
+		cman_nodelist_add(&sim->config.nodes, 1 + i, 1);
+	for (i = 0; i < nr; i++)
+		cman_nodelist_add(&sim->newest, 1 + i, 1);
+	for (i = 0; i < nr; i++) {
+		sim->machines[i].disk = sim->newest;
+		sim_schedule_event(sim, SIM_START, 0)->node = i;
+	}
+	sim_update_majority_stored_version(sim);
+}
+
 static bool node_is_removed(const struct cman_nodelist *list, u32 nodeid)
 {
 	return !cman_is_joint_config(list) &&

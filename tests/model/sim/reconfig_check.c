@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Checks the stored nodelists and the views against the rules for nodelist changes (safety.rst, T1
- * to T4). The checks count votes independently of the protocol's code.
+ * to T4, and T7). The checks count votes independently of the protocol's code.
  */
 #include "sim.h"
 
@@ -53,12 +53,42 @@ void sim_update_majority_stored_version(struct sim *sim)
 	}
 }
 
+/* Returns true if @machines have all stored a completed change that proves each witness. */
+bool sim_witness_is_proven(const struct sim *sim, u64 machines)
+{
+	u32 i;
+
+	cman_for_each(i, machines) {
+		const struct cman_nodelist *list = &sim->machines[i].disk;
+		u64 proven = cman_nodelist_witnesses(list, CMAN_WITNESS_PROVEN);
+
+		if (cman_is_joint_config(list) ||
+		    sim_indexes_to_machines(sim, list, proven) != sim->witnesses)
+			return false;
+	}
+	return true;
+}
+
+static void check_proven_witnesses(struct sim *sim, const struct cman_nodelist *list)
+{
+	u64 proven = cman_nodelist_witnesses(list, CMAN_WITNESS_PROVEN);
+	u32 i;
+
+	cman_for_each(i, sim_indexes_to_machines(sim, list, proven)) {
+		const struct sim_inc *inc = sim_current_incarnation(sim, i);
+
+		if (inc && inc->view && !inc->witness)
+			model_fail("T7: incarnation %u can write, but is never fenced", inc->id);
+	}
+}
+
 /* Called before @inc stores @list. */
 void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
 			const struct cman_nodelist *list)
 {
 	u32 i;
 
+	check_proven_witnesses(sim, list);
 	if (!list->forced && list->version > sim->majority_stored)
 		model_fail("T2: nodelist version %llu exists before its predecessor is stored",
 			   (unsigned long long)list->version);
@@ -104,6 +134,7 @@ void sim_check_view_vs_nodelist(const struct sim_inc *inc, const struct cman_vie
 	model_cover("formation with a joint nodelist", joint);
 	for (i = 0; i < list->nr; i++)
 		if (list->node[i].state != CMAN_NODE_TOMBSTONE &&
+		    list->node[i].witness != CMAN_WITNESS_PROVEN &&
 		    !is_member_or_departed(view, list->node[i].nodeid))
 			model_fail("T3: the first view neither contains nor fences node %u",
 				   list->node[i].nodeid);

@@ -166,7 +166,7 @@ struct sim_inc {
 	bool dropped;		/* a reboot discarded the queued writes */
 	bool leaving;
 	bool witness;
-	bool excused;		/* a witness that a proposal has listed as ended */
+	bool excused;		/* a witness that a minority has passed over */
 	bool unmounted;		/* has no listeners */
 	const struct sim_view *departed;	/* the view that removed this incarnation */
 	u64 paused_until;
@@ -236,7 +236,7 @@ struct sim {
 	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
 	bool power_cuts;	/* --power-cuts; implies @reconfig */
 	bool witness;		/* --witness */
-	bool lost_witness;	/* --lost-witness */
+	bool lost_witness;	/* --lost-witness; implies @reconfig */
 	u64 witnesses;		/* the machines that start as witnesses */
 	u64 unmounted;		/* the machines that start without listeners */
 	u64 slow_disks;		/* machines that take seconds to store a nodelist */
@@ -359,6 +359,7 @@ void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq)
 /* fence.c */
 void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 nodeid,
 		     u64 incarnation, u64 cookie, u32 delay_ms);
+bool sim_agent_runs_for(struct sim *sim, u32 node);
 void sim_agent_complete(struct sim *sim, const struct sim_event *event);
 void sim_issue_disk_write(struct sim *sim, struct sim_inc *inc);
 void sim_complete_disk_write(struct sim *sim, const struct sim_event *event);
@@ -379,6 +380,7 @@ void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_ac
 
 /* chaos.c */
 void sim_setup(struct sim *sim);
+void sim_disable_random_faults(struct sim *sim);
 void sim_inject_next_fault(struct sim *sim);
 void sim_stop_faults(struct sim *sim);
 void sim_cut_links(struct sim *sim, u64 from, u64 to);
@@ -425,6 +427,7 @@ void sim_power_cut_step(struct sim *sim);
 
 /* reconfig.c */
 void sim_reconfig_setup(struct sim *sim);
+void sim_start_first_machines(struct sim *sim, u32 nr);
 bool sim_nodelist_load(const struct sim *sim, u32 node, struct cman_config *config);
 void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc);
 bool sim_recv_removal_notice(struct sim *sim, struct sim_inc *inc, const struct sim_event *packet);
@@ -439,6 +442,7 @@ u64 sim_indexes_to_machines(const struct sim *sim, const struct cman_nodelist *l
 bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *nodelist, u64 machines);
 void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
 			const struct cman_nodelist *nodelist);
+bool sim_witness_is_proven(const struct sim *sim, u64 machines);
 void sim_update_majority_stored_version(struct sim *sim);
 void sim_check_view_vs_nodelist(const struct sim_inc *inc, const struct cman_view *view);
 
