@@ -18,7 +18,7 @@ MOUNT_POINT = '/mnt/gfs2'
 DLM_PORT = 21064
 LOAD_MODULES = '''
 modprobe -a configfs dlm gfs2 {manager}
-[ -d /sys/kernel/config/dlm ] || mount -t configfs config /sys/kernel/config
+grep -q configfs /proc/mounts || mount -t configfs config /sys/kernel/config
 '''
 
 JOURNAL_BYTES = 8 << 20
