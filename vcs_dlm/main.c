@@ -131,12 +131,26 @@ static int vcs_dlm_join(dlm_lockspace_t *lockspace, const char *name, void **dat
 	return lockspace_join(lockspace, name, cluster_in_use, local_nodeid, data);
 }
 
+#ifdef DLM_RELEASE_RECOVER
+/*
+ * Writes may still be in flight, so the locks must be kept until this node has been fenced. The
+ * fixed GFS2 never gets here, because it panics for the same reason.
+ */
+static void vcs_dlm_fail(void *data)
+{
+	panic(KBUILD_MODNAME ": the user of a lockspace has failed\n");
+}
+#endif
+
 static const struct dlm_manager_ops vcs_dlm_ops = {
 	.owner = THIS_MODULE,
 	.admit = vcs_dlm_admit,
 	.open = vcs_dlm_open,
 	.close = vcs_dlm_close,
 	.join = vcs_dlm_join,
+#ifdef DLM_RELEASE_RECOVER
+	.fail = vcs_dlm_fail,
+#endif
 	.leave = lockspace_leave,
 	.release = lockspace_release,
 	.recovered = lockspace_on_recovered,

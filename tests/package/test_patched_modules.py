@@ -22,7 +22,7 @@ BUILD = '/usr/lib/vcs/dlm-dkms-build'
 SIGNATURE_MARK = b'~Module signature appended~\n'
 # The size of struct module_signature, whose last field is the length of the signature.
 SIGNATURE_INFO_BYTES = 12
-PATCH_LEVEL = 'vcs3'
+PATCH_LEVEL = 'vcs4'
 # The last version that has the package vcs-gfs2-dkms.
 RC1_COMMIT = '7275805d'
 

@@ -4,7 +4,7 @@
 #include "file.h"
 #include "patch_level.h"
 
-#define REQUIRED_PATCH_LEVEL	3
+#define REQUIRED_PATCH_LEVEL	4
 
 bool module_version_has_fixes(const char *version)
 {

@@ -3,16 +3,16 @@
 #include "lib/patch_level.h"
 #include "test.h"
 
-static void level_3_or_later_has_the_fixes(void **state)
+static void level_4_or_later_has_the_fixes(void **state)
 {
-	assert_true(module_version_has_fixes("vcs3"));
+	assert_true(module_version_has_fixes("vcs4"));
 	assert_true(module_version_has_fixes("vcs10"));
 }
 
 static void earlier_level_lacks_the_fixes(void **state)
 {
 	assert_false(module_version_has_fixes("vcs1"));
-	assert_false(module_version_has_fixes("vcs2"));
+	assert_false(module_version_has_fixes("vcs3"));
 }
 
 static void stock_or_unknown_module_lacks_the_fixes(void **state)
@@ -27,7 +27,7 @@ static void stock_or_unknown_module_lacks_the_fixes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(level_3_or_later_has_the_fixes),
+		cmocka_unit_test(level_4_or_later_has_the_fixes),
 		cmocka_unit_test(earlier_level_lacks_the_fixes),
 		cmocka_unit_test(stock_or_unknown_module_lacks_the_fixes),
 	};

@@ -11,7 +11,7 @@
 #define OLDER	"6.1.0-9-amd64"
 #define RUNNING	"6.1.0-10-amd64"
 #define NEWER	"6.12.1+deb13-amd64"
-#define LOADED	"OK DLM fixed module vcs3 is loaded\nOK GFS2 fixed module vcs3 is loaded\n"
+#define LOADED	"OK DLM fixed module vcs4 is loaded\nOK GFS2 fixed module vcs4 is loaded\n"
 #define MISSING	"the fixed DLM and GFS2 are not installed for kernel "
 
 static const char *const releases[] = { OLDER, RUNNING, NEWER };
@@ -46,7 +46,7 @@ const char *__wrap_patched_loaded_version(const char *name)
 
 const char *__wrap_patched_installed_version(const char *, const char *)
 {
-	return "vcs3";
+	return "vcs4";
 }
 
 bool __wrap_module_differs_from_installed_file(const char *)
@@ -67,7 +67,7 @@ const char *__wrap_grub_default_kernel(void)
 const char *__wrap_module_try_load(const char *name)
 {
 	if (!host.load_error)
-		*(strcmp(name, "dlm") ? &host.gfs2 : &host.dlm) = "vcs3";
+		*(strcmp(name, "dlm") ? &host.gfs2 : &host.dlm) = "vcs4";
 	return host.load_error;
 }
 
@@ -118,28 +118,28 @@ static void without_the_package_only_a_loaded_stock_module_is_reported(void **)
 {
 	expect((struct setup){ .no_package = true, .without_modules = RUNNING }, "");
 	assert_string_equal(findings, "");
-	expect((struct setup){ .no_package = true, .dlm = "vcs3", .gfs2 = "vcs3" }, "");
+	expect((struct setup){ .no_package = true, .dlm = "vcs4", .gfs2 = "vcs4" }, "");
 	assert_string_equal(findings, "");
 	expect((struct setup){ .no_package = true, .dlm = "" }, "FAIL DLM the loaded module can");
 }
 
 static void loaded_modules_are_compared_with_the_installed_ones(void **)
 {
-	expect((struct setup){ .dlm = "vcs3" }, LOADED);
+	expect((struct setup){ .dlm = "vcs4" }, LOADED);
 	assert_string_equal(findings, LOADED);
-	expect((struct setup){ .dlm = "vcs3", .gfs2 = "" },
-	       "FAIL GFS2 fixed module vcs3 is installed, but the stock module is still loaded");
+	expect((struct setup){ .dlm = "vcs4", .gfs2 = "" },
+	       "FAIL GFS2 fixed module vcs4 is installed, but the stock module is still loaded");
 	expect((struct setup){ .dlm = "vcs2" },
-	       "FAIL DLM fixed module vcs3 is installed, but vcs2 is still loaded");
+	       "FAIL DLM fixed module vcs4 is installed, but vcs2 is still loaded");
 }
 
 static void check_fails_if_the_kernel_rejects_a_module(void **)
 {
 	expect((struct setup){ .load_error = "CAUSE" },
-	       "FAIL DLM fixed module vcs3 does not load, so this node cannot mount GFS2: CAUSE");
+	       "FAIL DLM fixed module vcs4 does not load, so this node cannot mount GFS2: CAUSE");
 	/* Only root can try to load a module. */
 	expect((struct setup){ .load_error = "CAUSE", .user = 1000 },
-	       "OK DLM fixed module vcs3 is installed");
+	       "OK DLM fixed module vcs4 is installed");
 }
 
 static void check_fails_if_the_running_or_next_kernel_lacks_the_modules(void **)
