@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A cluster is upgraded from the baseline version to this tree while GFS2 is in use.
+"""A cluster is upgraded from the baseline version to this tree, one node at a time.
 
-The steps are those of "Upgrading VCS" in maintenance.rst: one node at a time, but without packages.
-The baseline has its default installation, with the kernel's own DLM and GFS2.
+The steps are those of "Upgrading from 1.0.0-rc1" in the release notes, but without packages. The
+baseline has its default installation, with the kernel's own DLM and GFS2.
 """
 
 import pathlib
@@ -16,9 +16,12 @@ from stack import gfs2
 from stack.cluster import Cluster
 from support import TOP
 
+PREINST = '/usr/lib/lab/preinst'
+
 
 def add_baseline_libraries(archive):
     archive.add_program(baseline.tree() / 'build/tools/vcsctl', 'usr/lib/lab/baseline-vcsctl')
+    archive.copy(PREINST, TOP / 'debian/vcs-tools.preinst')
 
 
 pytestmark = [pytest.mark.release, pytest.mark.lab(**gfs2.NEEDS, portable=False),
@@ -44,71 +47,72 @@ def install_baseline_version(node):
     install_tools(node, baseline.tree())
 
 
-def upgrade_tools(node):
-    """Switch to the new daemons while GFS2 is mounted."""
+def start_baseline_dlmd(node):
+    since = node.lab.cursor()
+    gfs2.load_modules(node.host, manager='')
+    node.host.spawn('exec vcs-dlmd -f lab', 'dlmd')
+    node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
+
+
+def upgrade_and_reboot(filesystem, node):
+    """A host boots with this tree's modules and tools."""
+    node.host.run(f'exec sh {PREINST} upgrade')
     install_tools(node, TOP)
     node.fenced.kill()
     node.fenced.wait()
     node.start_fenced()
-    gfs2.reload_dlmd(node)
-    assert 'member, quorate' in node.host.run('exec vcsctl status')
-
-
-def reboot_into_new_modules(filesystem, node, tools):
-    """A host boots with this tree's modules. It gets the programs of the tree `tools`."""
-    cluster = filesystem.cluster
-    filesystem.finish(node.nodeid)
+    assert 'member, quorate' in node.vcsctl('status')[1]
+    filesystem.cluster.leave(node.nodeid)
     node.host.kill()
-    filesystem.lab.boot(node.nodeid)
-    install_tools(node, tools)
-    cluster.prepare(node.nodeid)
-    cluster.join(node.nodeid)
-    gfs2.start_dlmd(cluster, node.nodeid)
-    filesystem.mount(node.nodeid)
-    filesystem.start_per_node_writers(node.nodeid)
+    filesystem.rejoin(node.nodeid)
 
 
-def fail_and_rejoin(filesystem, nodeid):
-    """Kill a node, verify the synced writes, and rejoin the node with this tree's version."""
-    cluster, since = filesystem.cluster, filesystem.lab.cursor()
-    filesystem.create_file_only_in_journal(nodeid)
-    filesystem.lab.hosts[nodeid].kill()
-    cluster.wait_fenced(nodeid, since)
-    survivors = [other for other in cluster.nodeids if other != nodeid]
-    filesystem.write_on_all(survivors)
-    filesystem.verify_synced_writes(survivors[0])
-    filesystem.rejoin(nodeid)
+def assert_mount_is_refused(filesystem, nodeid, mounted):
+    assert filesystem.start_mount(nodeid).wait(120)
+    assert not filesystem.lab.hosts[nodeid].glob('/sys/kernel/dlm/*')
+    filesystem.write_on_all([mounted])
 
 
-def test_rolling_upgrade_keeps_gfs2_available(lab):
+def test_upgrade_needs_one_unmount_and_keeps_the_membership(lab):
     cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster)
     for node in cluster:
         install_baseline_version(node)
-    filesystem = gfs2.Gfs2(cluster).start()
-    filesystem.start_shared_writers(1, 2)
-
-    # Node 1 gets the new daemons first. Its mount continues with the stock modules.
-    upgrade_tools(cluster[1])
-    assert cluster[1].query('status')['unfixed_modules'] == ['dlm', 'gfs2']
+    cluster.form()
+    cluster.parallel(start_baseline_dlmd)
+    filesystem.mkfs()
+    filesystem.mount()
+    filesystem.start_per_node_writers()
     filesystem.write_on_all()
+    assert 'in use: gfs\n' in lab.hosts[1].run(f'! sh {PREINST} upgrade')
 
-    # Node 3 gets the new modules first. The old vcs-guestd depends on the old vcs-dlmd to accept
-    # them as safe for direct I/O.
-    reboot_into_new_modules(filesystem, cluster[3], baseline.tree())
-    assert cluster[2].query('status')['direct_io']['nodes_without_fix'] == [1, 2]
-    filesystem.write_on_all()
-    upgrade_tools(cluster[3])
-    filesystem.write_on_all()
+    filesystem.stop_writers()
+    filesystem.unmount()
+    upgrade_and_reboot(filesystem, cluster[1])
+    assert filesystem.verify_synced_writes(1)
+    # Later upgrades need no unmount.
+    lab.hosts[1].run(f'exec sh {PREINST} upgrade')
 
-    # The stock modules recover a failed node that ran the fixed modules.
-    fail_and_rejoin(filesystem, 3)
-    # The stock and the fixed modules together recover a node that ran the old version.
-    fail_and_rejoin(filesystem, 2)
-    reboot_into_new_modules(filesystem, cluster[1], TOP)
+    # Whichever version mounts first keeps the other out.
+    assert_mount_is_refused(filesystem, 2, mounted=1)
+    filesystem.unmount(1)
+    filesystem.mount(3)
+    assert_mount_is_refused(filesystem, 1, mounted=3)
 
-    assert not any(node.query('status')['unfixed_modules'] for node in cluster)
-    filesystem.write_on_all()
+    # The new version replays a journal of the old one.
+    since = lab.cursor()
+    filesystem.create_file_only_in_journal(3)
+    lab.hosts[3].kill()
+    cluster.wait_fenced(3, since)
+    filesystem.mount(1)
     filesystem.verify_synced_writes(1)
+    filesystem.rejoin(3)
+
+    filesystem.start_shared_writers(1, 3)
+    upgrade_and_reboot(filesystem, cluster[2])
+    filesystem.write_on_all()
+    filesystem.stop_writers()
+    filesystem.verify_synced_writes(2)
     fenced = lab.events.find(r'^off (\d+) requested', source='power')
-    assert {event.match[1] for event in fenced} == {'2', '3'}
-    filesystem.finish()
+    assert {event.match[1] for event in fenced} == {'3'}
+    filesystem.finish(fsck=True)

@@ -50,28 +50,6 @@ def test_state_directory_of_a_later_release_is_refused(lab):
 
 
 @pytest.mark.lab(**NEEDS_ALL_DAEMONS)
-def test_guestd_takes_over_the_direct_io_group_of_rc1(lab):
-    """The kernel evicts a node on which a listener has lost its program."""
-    cluster = Cluster(lab)
-    cluster.form()
-    for nodeid in 1, 2:
-        since = lab.cursor()
-        lab.hosts[nodeid].spawn('sleep 1000 | STORAGE_FENCE_OK=1 member lab direct-io', 'rc1')
-        lab.wait_for('^finish', nodeid, 'rc1', since)
-    lab.hosts[1].run('killall -KILL member')
-    # Node 3 never was in the group.
-    for nodeid in 1, 3:
-        lab.hosts[nodeid].spawn('exec vcs-guestd -f lab', 'guestd')
-    lab.sleep(60)
-    listeners = {nodeid: {entry['listener']: [member['nodeid'] for member in entry['members']
-                                              if member['group_phase'] == 'running']
-                          for entry in cluster[nodeid].query('listener list')
-                          if entry['listener'] in ('guests', 'direct-io')}
-                 for nodeid in lab.nodeids}
-    assert listeners == {1: {'guests': [1, 3]}, 2: {'direct-io': [2]}, 3: {'guests': [1, 3]}}
-
-
-@pytest.mark.lab(**NEEDS_ALL_DAEMONS)
 def test_guestd_restarts_without_libvirtd_but_stops_before_it(lab):
     cluster = Cluster(lab)
     cluster.form()

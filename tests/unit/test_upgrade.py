@@ -170,10 +170,17 @@ def test_package_and_make_install_run_the_conversion(shell, tools, root):
         assert command not in shell(f'{make} DESTDIR=/staging')
 
 
-@pytest.mark.parametrize('package', ['vcs-tools', 'vcs-dlmd'])
-@pytest.mark.parametrize('claimed', ['true', 'false'])
-def test_upgrade_waits_until_no_guestd_of_rc1_uses_direct_io(shell, write, package, claimed):
-    write('vcsctl', f'#!/bin/sh\necho \'[{{"direct_io": {{"claimed": {claimed}}}}}]\'\nexit 6\n')
-    output = shell(f'sh {support.TOP}/debian/{package}.preinst upgrade 1.0.0~rc1',
-                   status=int(claimed == 'true'))
-    assert ('apt-get install vcs-guestd' in output) == (claimed == 'true')
+@pytest.mark.parametrize('package', ['dkms', 'dlm-dkms', 'tools', 'dlmd', 'guestd', 'corosyncd'])
+@pytest.mark.parametrize('directories, in_use', [
+    ('kernel/dlm cluster/alpha/listeners/dlm:checked', None),
+    ('kernel/dlm/of-dlm_controld', None),
+    ('kernel/dlm/data cluster/alpha/listeners/dlm:data module/vcs_dlm', None),
+    ('kernel/dlm/data cluster/alpha/listeners/dlm:data', 'data'),
+    ('cluster/alpha/listeners/direct-io', 'vcs-guestd')])
+def test_upgrade_is_refused_while_the_daemons_of_rc1_are_in_use(shell, package, directories,
+                                                                in_use):
+    shell(f'mkdir sys; cd sys; mkdir -p {directories}')
+    for action in 'install', 'upgrade 1.0.0~rc1':
+        output = shell(f'DPKG_ROOT=$PWD sh {support.TOP}/debian/vcs-{package}.preinst {action}',
+                       status=int(bool(in_use)))
+        assert f'in use: {in_use}\n' in output if in_use else not output

@@ -22,7 +22,6 @@
 #include "lib/daemon.h"
 #include "guestd.h"
 #include "message.h"
-#include "upgrade.h"
 
 enum { EXIT_USAGE = 2, EXIT_RESTART };
 
@@ -296,7 +295,7 @@ static int run_daemon(bool foreground)
 		log_text(LOG_ERR, "cannot start monitoring libvirt events: %m");
 		return 1;
 	}
-	if (!join_group() || !upgrade_leave_direct_io_group(job_template.cluster))
+	if (!join_group())
 		return 1;
 	fds[FD_GROUP].fd = vcs_listener_fd(listener);
 	for (i = 0; i < FD_COUNT; i++)

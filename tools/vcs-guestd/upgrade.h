@@ -21,11 +21,5 @@ bool upgrade_guest_file(char **text);
  * file instead, or NULL if out of memory. @old_path is the file that @xml names.
  */
 [[nodiscard]] char *upgrade_nvram_path(const char *xml, const char *old_path);
-/*
- * 1.0.0-rc1 was a member of a second group while any guest used direct I/O. The kernel evicts the
- * node unless the next daemon takes over that membership. Takes it over, and leaves the group. On
- * failure, logs an error and returns false.
- */
-[[nodiscard]] bool upgrade_leave_direct_io_group(const char *cluster);
 
 #endif

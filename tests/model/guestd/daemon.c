@@ -7,7 +7,6 @@
 #include <string.h>
 #include "vcs-guestd/guestd.h"
 #include "vcs-guestd/message.h"
-#include "vcs-guestd/upgrade.h"
 #include "guestd.h"
 
 #define CHECKSUMS	4096
@@ -258,11 +257,6 @@ int server_open(void)
 }
 
 bool events_start(void)
-{
-	return true;
-}
-
-bool upgrade_leave_direct_io_group(const char *cluster)
 {
 	return true;
 }
