@@ -6,6 +6,7 @@ PREFIX ?= /usr
 LIBDIR ?= $(PREFIX)/lib
 UNITDIR ?= /lib/systemd/system
 UDEVDIR ?= /lib/udev/rules.d
+MODPROBEDIR ?= /lib/modprobe.d
 
 # pkg-config sorts a release candidate before its release only if the version has a tilde.
 version := $(subst -,~,$(shell sed -n 's/.*VCS_VERSION "\(.*\)"/\1/p' $(top)/include/vcs_version.h))
@@ -15,6 +16,7 @@ doc := $(DESTDIR)$(PREFIX)/share/doc/vcs
 share := $(DESTDIR)$(PREFIX)/share/vcs
 units := $(DESTDIR)$(UNITDIR)
 udev := $(DESTDIR)$(UDEVDIR)
+modprobe := $(DESTDIR)$(MODPROBEDIR)
 sysctl := $(DESTDIR)$(PREFIX)/lib/sysctl.d
 bash_completion := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 zsh_completion := $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions
@@ -23,7 +25,7 @@ daemons := vcs-fenced vcs-dlmd@ vcs-pathd vcs-watchdogd \
 # For uninstall, which must also remove the optional daemons.
 all_daemons := vcs-fenced vcs-dlmd vcs-pathd vcs-watchdogd vcs-corosyncd vcs-guestd
 hook := $(DESTDIR)/etc/libvirt/hooks/qemu.d/vcs
-helper_units := vcs@ vcs-leave vcs-unmount vcs-fence-test vcs-metrics vcs-dlm-port
+helper_units := vcs@ vcs-leave vcs-unmount vcs-fence-test vcs-metrics
 services := $(helper_units) $(daemons)
 lib := $(DESTDIR)$(LIBDIR)
 include := $(DESTDIR)$(PREFIX)/include/vcs
@@ -48,7 +50,7 @@ ifeq ($(DESTDIR),)
 	sh $(top)/debian/vcs-tools.preinst upgrade
 endif
 	install -d $(sbin) $(addprefix $(man)/man,3 5 8) $(doc) $(share) $(units) $(udev) \
-		$(lib)/pkgconfig $(include)/linux \
+		$(modprobe) $(lib)/pkgconfig $(include)/linux \
 		$(addprefix $(kernel_include)/,linux uapi/linux) \
 		$(bash_completion) $(zsh_completion)
 	install -d -m 700 $(DESTDIR)/etc/vcs
@@ -75,7 +77,10 @@ endif
 		>$(udev)/61-vcs-reserve.rules
 	chmod 644 $(udev)/61-vcs-reserve.rules
 	install -D -m 644 -t $(sysctl) $(top)/packaging/sysctl/60-vcs.conf
-	install -m 644 $(top)/packaging/nftables/dlm.nft $(share)
+	sed 's,@sbindir@,$(PREFIX)/sbin,' $(top)/packaging/modprobe/vcs-dlm.conf.in \
+		>$(modprobe)/vcs-dlm.conf
+	chmod 644 $(modprobe)/vcs-dlm.conf
+	rm -f $(share)/dlm.nft $(units)/vcs-dlm-port.service
 	install -m 755 $(top)/packaging/systemd/unmount-gfs2 $(share)
 	install -m 644 $(top)/packaging/systemd/*.timer $(units)
 	install -m 644 $(top)/packaging/prometheus/vcs.rules.yml $(doc)
@@ -104,7 +109,7 @@ uninstall:
 		$(units)/vcs-guestd-libvirt.target \
 		$(foreach page,$(pages),$(man)/man$(subst .,,$(suffix $(page)))/$(page))
 	rm -f $(hook) $(udev)/60-vcs-dlmd.rules $(udev)/61-vcs-reserve.rules
-	rm -f $(sysctl)/60-vcs.conf
+	rm -f $(sysctl)/60-vcs.conf $(modprobe)/vcs-dlm.conf
 	rm -f $(bash_completion)/vcsctl $(zsh_completion)/_vcsctl
 	rm -f $(lib)/$(libvcs_soname) $(lib)/libvcs.so $(lib)/libvcs.a \
 		$(lib)/pkgconfig/libvcs.pc

@@ -5,14 +5,12 @@ import pytest
 
 import support
 from lab import initramfs
-from stack import configuration, gfs2, link_faults, realtime, systemd
+from stack import configuration, gfs2, realtime, systemd
 from stack.cluster import Cluster
 from stack.configuration import CONF, KEY
 
 NEEDS_ALL_DAEMONS = gfs2.NEEDS | {'software': [
     *gfs2.NEEDS['software'], systemd.add_systemd, initramfs.project_programs('vcs-guestd')]}
-# WatchdogSec of vcs-dlmd@.service, plus the time to reboot and fence the node.
-HUNG_DLMD_SECONDS = 60
 # Node 1 has quorum on its own.
 CLUSTER_CONF = '''\
 [cluster]
@@ -53,9 +51,6 @@ def test_unit_state_follows_the_membership(lab):
     wait_for_unit_state(second, 'activating', 'missing: node 1')
     first.run('exec vcsctl cluster up lab --no-wait')
     wait_for_unit_state(second, 'active', 'member, quorate')
-    # The other members' DLMs trust this node's address, so the node needs the firewall rules for
-    # the DLM port even without vcs-dlmd.
-    assert systemd.systemctl(second, 'is-active vcs-dlm-port')[0] == 0
 
     # After an eviction the unit restarts and joins again.
     since = lab.cursor()
@@ -181,35 +176,43 @@ def move_daemons_to_systemd(node):
         units += ' vcs-corosyncd'
     # The lab has already joined this node to the cluster, so vcs@lab must not start.
     host.run('exec systemctl mask vcs@lab')
-    host.run(gfs2.LOAD_MODULES)
+    gfs2.load_modules(host)
     systemd.boot(host)
     node.lab.poll(lambda: systemd.systemctl(host, f'start {units}')[0] == 0, 90, units)
 
 
 @pytest.mark.slow
-@pytest.mark.lab(links=2, providers=['cman'], portable=False, **NEEDS_ALL_DAEMONS)
-def test_watchdog_ends_the_stall_if_dlmd_hangs_while_a_link_is_down(lab):
-    """A hung vcs-dlmd cannot move its DLM traffic to the other link, so all writers wait."""
-    link_faults.add_bridges(lab)
+@pytest.mark.lab(providers=['cman'], portable=False, **NEEDS_ALL_DAEMONS)
+def test_dlmd_unit_can_fail_and_restart_while_gfs2_is_in_use(lab):
     cluster = Cluster(lab)
-    victim = cluster[3]
+    host = cluster[3].host
     filesystem = gfs2.Gfs2(cluster)
     cluster.form()
     gfs2.start_dlmd(cluster, 1, 2)
-    move_daemons_to_systemd(victim)
+    move_daemons_to_systemd(cluster[3])
     filesystem.mkfs()
     filesystem.mount()
     filesystem.start_shared_writers()
 
-    since, start_time = lab.cursor(), lab.now()
-    victim.host.expect_exit()
-    victim.host.run('kill -STOP $(pidof vcs-dlmd)')
-    with link_faults.switch_failure(lab, None, 0):
-        cluster.wait_fenced(3, since, timeout=HUNG_DLMD_SECONDS)
-        for nodeid in 1, 2:
-            filesystem.wait_writes(f'sharer{nodeid}')
-    assert lab.meets_time_limit(filesystem.longest_stall('sharer1', start_time), HUNG_DLMD_SECONDS)
-    filesystem.stop_writers(1, 2)
+    def find_daemon():
+        return (not systemd.systemctl(host, 'is-active vcs-dlmd@lab')[0] and
+                host.try_run('exec pidof vcs-dlmd')[1])
+
+    start_time = lab.now()
+    # WatchdogSec ends a hang.
+    for signal, timeout in ('KILL', 3), ('TERM', 3), ('STOP', 60):
+        old = find_daemon()
+        host.run(f'kill -{signal} {old}')
+        lab.poll(lambda: find_daemon() not in (False, '', old), timeout,
+                 f'a new daemon after SIG{signal}', max_interval=1)
+    for action in 'reload', 'restart', 'stop':
+        assert find_daemon()
+        assert systemd.systemctl(host, f'{action} vcs-dlmd@lab')[0] == 0
+        lab.sleep(2)
+    assert host.try_run('exec pidof vcs-dlmd')[0]
+    lab.sleep(15)
+    assert lab.meets_time_limit(filesystem.longest_stall('sharer3', start_time), 1)
+    filesystem.stop_writers()
     filesystem.verify_synced_writes(1)
 
 

@@ -89,7 +89,7 @@ def test_install_upgrade_and_purge(machine):
     machine.run(f'depmod {release}')
     # Install the dependencies before recording the file list, because the purge does not remove
     # dependencies.
-    machine.run(f'{APT} install corosync dkms nftables')
+    machine.run(f'{APT} install corosync dkms')
     before = machine.list_new_files()
 
     machine.run(f'{APT} install {packages}')

@@ -31,7 +31,8 @@ def test_systemd_accepts_the_units(shell, root):
 
 
 def test_every_path_of_the_debian_packages_is_installed(shell, tmp_path):
-    shell(f'{MAKE} install LIBDIR=/usr/lib/multiarch UNITDIR=/UNITDIR UDEVDIR=/UDEVDIR')
+    shell(f'{MAKE} install LIBDIR=/usr/lib/multiarch UNITDIR=/UNITDIR UDEVDIR=/UDEVDIR '
+          'MODPROBEDIR=/MODPROBEDIR')
     patterns = {re.sub(r'\$\{env:(\w+)\}', r'\1', line.split()[0])
                 for file in support.TOP.glob('debian/*.install')
                 for line in file.read_text().splitlines() if line and not line.startswith('#')}
@@ -39,6 +40,13 @@ def test_every_path_of_the_debian_packages_is_installed(shell, tmp_path):
     missing = {pattern for pattern in patterns
                if not any([*(tmp_path / 'root').glob(pattern), *support.TOP.glob(pattern)])}
     assert patterns and missing <= {'packaging/dkms/dkms.conf', 'linux'}
+
+
+def test_vcs_dlm_is_told_where_its_helper_is(shell, tmp_path):
+    shell(f'{MAKE} install PREFIX=/opt/vcs')
+    options = (tmp_path / 'root/lib/modprobe.d/vcs-dlm.conf').read_text()
+    assert 'options vcs_dlm helper=/opt/vcs/sbin/vcs-dlmd\n' in options
+    assert (tmp_path / 'root/opt/vcs/sbin/vcs-dlmd').exists()
 
 
 @pytest.mark.usefixtures('root')

@@ -1,23 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""nftables in the hosts, with the rules that the project's packages load."""
+"""nftables in the hosts."""
 
-import support
 from lab import initramfs
 
-DLM_RULES = '/etc/vcs-dlm.nft'
-
-
-def add_dlm_rules(archive):
-    archive.copy(DLM_RULES, support.TOP / 'packaging/nftables/dlm.nft')
-
-
 # For the lab marker.
-SOFTWARE = [initramfs.packaged_programs('nft', 'nft'), add_dlm_rules]
-
-
-def load_dlm_rules(lab):
-    """Protect the DLM's port on all running hosts."""
-    lab.run_on_all(f'exec nft -f {DLM_RULES}')
+SOFTWARE = [initramfs.packaged_programs('nft', 'nft')]
 
 
 def add_firewall(host, hook, *rules):
