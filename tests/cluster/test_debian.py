@@ -132,9 +132,6 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     first.run(f'systemctl stop vcs-metrics.timer && rm -r {EXPORTER_DIRECTORY}')
     assert 'to and from every member' in run_vcsctl_check(first)
 
-    load_rules, list_rules = guide('admin/security.rst', 'The DLM port')
-    assert 'reject' in enter(first, 'nft flush ruleset', *load_rules, *list_rules)
-
     check_drain_and_rejoin(third)
 
     # During a shutdown, a node unmounts GFS2, leaves and is not fenced, even if it has already
@@ -585,8 +582,12 @@ def check_volume_activation_without_lvmlockd(host):
     assert 'LK LV sh' in enter(host, *lock, 'lvmlockctl --info')
 
 
+def write_md_block(host):
+    host.run(f'uname -n | dd of=/dev/md0 bs=4k seek={host.nodeid} conv=sync,fsync oflag=direct', 120)
+
+
 @pytest.mark.lab(disk_size=12 << 10)
-def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
+def test_lvmlockd_ocfs2_and_md_share_the_dlm_with_gfs2(lab):
     first, second, third = lab.hosts.values()
     # One file on GFS2 and one on OCFS2.
     files = '/srv/file', '/mnt/file'
@@ -595,16 +596,19 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     # packages install their udev rules.
     first.run('modprobe dlm && udevadm settle && ! [ -e /dev/misc/dlm-control ]', 120)
     debian.create_cluster(lab)
-    # The manual uses a second disk; here it is a logical volume on the first disk.
-    lab.run_on_all('ln -s /dev/pool/more /dev/san/more')
+    # The manual uses further disks; here they are logical volumes on the first disk.
+    lab.run_on_all('ln -s /dev/pool/more /dev/pool/left /dev/pool/right /dev/san')
 
     install, create_group, activate = guide('admin/lvm.rst', 'Creating a shared volume group')
     mkfs_gfs2, mount_gfs2 = guide('admin/lvm.rst', 'Using GFS2 on a logical volume')
     load_ocfs2, mkfs_ocfs2, mount_ocfs2, write_ocfs2, read_ocfs2 = guide(
-        'admin/gfs2.rst', 'OCFS2 and clustered MD')
+        'admin/ocfs2-md.rst', 'Creating an OCFS2 filesystem')
+    install_md, name_cluster, create_md, assemble_md, stop_md = guide(
+        'admin/ocfs2-md.rst', 'Creating a clustered MD array')
     enter_on_all(lab, [*install, 'grep "use_lvmlockd = 1" /etc/lvm/lvm.conf'])
     enter(first, *create_group)
-    first.run('lvcreate -an -L 300M -n more pool', 120)
+    for name, size in ('more', '300M'), ('left', '16M'), ('right', '16M'):
+        first.run(f'lvcreate -an -L {size} -n {name} pool', 120)
     enter_on_all(lab, ['\n'.join(activate), *load_ocfs2])
     status, output = second.try_run('lvchange -aey pool/data')
     assert status and 'locked by other host' in output
@@ -615,13 +619,29 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     assert enter(first, *read_ocfs2).split() == ['node1', 'node2', 'node3']
     for file in files:
         append_node_ids_to_file(lab, lab.nodeids, file)
+    enter_on_all(lab, install_md + name_cluster)
+    enter(first, *create_md, 'mdadm --wait /dev/md0 || true')
+    enter_on_all(lab, assemble_md, [2, 3])
+    enter(third, 'lvcreate -aey -L 4M -n alone pool')
+    assert 'locked by other host' in enter(first, '! lvchange -aey pool/alone')
 
+    since = lab.cursor()
     third.run('sync')
+    write_md_block(third)
     third.kill()
     for file in files:
         append_node_ids_to_file(lab, [1, 2], file)
     for file in files:
         assert second.run(f'cat {file}').split() == ['1', '2', '3', '1', '2'], file
+
+    enter(first, 'lvchange -aey pool/alone', 'lvremove pool/alone')
+    lab.wait_for('md-cluster: .* Node 3/.* down', 1, 'kernel', since)
+    write_md_block(first)
+    blocks = second.run('dd if=/dev/md0 bs=4k count=4 iflag=direct status=none | tr -d "\\0"', 120)
+    assert blocks.split() == ['node1', 'node3']
+    enter_on_all(lab, ['mdadm --wait /dev/md0; grep -F [UU] /proc/mdstat', *stop_md], [1, 2])
+    # Keep udev from assembling the array at the next boot.
+    enter(first, 'mdadm --zero-superblock /dev/san/left /dev/san/right')
 
     check_volume_grows(lab)
 

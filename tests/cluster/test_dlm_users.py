@@ -92,11 +92,14 @@ def test_creators_wait_for_one_join_and_can_be_killed(lab):
     lab.hosts[3].kill()
     lab.wait_for('member-failed, node 3', 1, 'kernel', since)
 
+    # A later creator shares the result of the first.
     killed = start_user(first, 'space')
+    lab.sleep(2)
+    later = start_user(first, 'space')
     lab.sleep(2)
     assert first.glob('/sys/kernel/dlm/space')
     killed.kill()
-    killed.wait(5)
+    assert killed.wait(5) and later.wait(5)
     assert not first.glob('/sys/kernel/dlm/*') + first.glob(f'{CONFIG}/*/*')
 
     creators = [start_user(first, 'space') for _ in range(3)]
