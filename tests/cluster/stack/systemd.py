@@ -7,13 +7,6 @@ import support
 from lab import initramfs
 
 HOME = 'usr/lib/systemd'
-# Give vcs-dlmd the host's /proc, because it must see kernel threads, which are outside the PID
-# namespace.
-SHARE_PROC = r'''set -e
-    mkdir -p /host-proc /etc/systemd/system/vcs-dlmd@.service.d
-    mount --bind /proc /host-proc
-    printf '[Service]\nBindPaths=/host-proc:/proc\n' \
-        >/etc/systemd/system/vcs-dlmd@.service.d/proc.conf'''
 
 
 def add_systemd(archive):
@@ -33,7 +26,6 @@ def add_systemd(archive):
 
 def boot(host):
     """Start systemd, which starts the enabled units. Return its job without waiting."""
-    host.run(SHARE_PROC)
     return host.spawn('exec env container=lab unshare --fork --pid --mount --mount-proc '
                       f'/{HOME}/systemd --show-status=no --unit=multi-user.target', 'systemd')
 
