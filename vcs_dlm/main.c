@@ -16,6 +16,7 @@
 #include "configfs.h"
 #include "lockspace.h"
 #include "nodes.h"
+#include "report.h"
 #include "transport.h"
 
 #define PROC_DIRECTORY	"fs/" KBUILD_MODNAME
@@ -109,6 +110,11 @@ static int vcs_dlm_open(const char *wanted, struct dlm_manager_node *local)
 	err = choose_cluster_locked(wanted, cluster_in_use);
 	mutex_unlock(&cluster_lock);
 	err = err ?: nodes_join(cluster_in_use, &local_nodeid);
+	if (!err) {
+		err = report_join(cluster_in_use, local_nodeid);
+		if (err)
+			nodes_leave();
+	}
 	if (err) {
 		forget_cluster();
 		return err;
@@ -121,6 +127,7 @@ static int vcs_dlm_open(const char *wanted, struct dlm_manager_node *local)
 
 static void vcs_dlm_close(void)
 {
+	report_leave();
 	nodes_leave();
 	configfs_tree_remove_local_node();
 	forget_cluster();
@@ -168,7 +175,8 @@ static int __init vcs_dlm_init(void)
 
 	if (!directory)
 		return err;
-	if (proc_create_single("peers", 0444, directory, transport_show))
+	if (proc_create_single("peers", 0444, directory, transport_show) &&
+	    report_create_files(directory))
 		err = dlm_register_manager(&vcs_dlm_ops);
 	if (err == -EBUSY)
 		pr_err("the DLM already has a cluster manager: stop dlm_controld, and remove /sys/kernel/config/dlm/cluster\n");
@@ -177,8 +185,10 @@ static int __init vcs_dlm_init(void)
 		if (err)
 			dlm_unregister_manager(&vcs_dlm_ops);
 	}
-	if (err)
+	if (err) {
 		remove_proc_subtree(PROC_DIRECTORY, NULL);
+		report_exit();
+	}
 
 	mutex_lock(&cluster_lock);
 	is_initialized = !err;
@@ -191,6 +201,7 @@ static void __exit vcs_dlm_exit(void)
 	configfs_tree_remove();
 	dlm_unregister_manager(&vcs_dlm_ops);
 	remove_proc_subtree(PROC_DIRECTORY, NULL);
+	report_exit();
 }
 
 module_init(vcs_dlm_init);

@@ -77,7 +77,6 @@ def check_blocked_dlm_port_is_reported(lab):
     assert_check_reports(
         first, 'FAIL  node2     TCP port 21064 of 10.77.0.2 does not respond.* firewall')
     lab.network.heal()
-    nft.load_dlm_rules(lab)
     nft.add_firewall(first, 'input', 'tcp dport 21064 drop')
     assert_check_reports(first,
                          'FAIL  node2     TCP port 21064 of 10.77.0.1 .* unreachable from node2')

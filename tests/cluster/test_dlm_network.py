@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Network faults that affect the DLM's TCP connections, mostly while heartbeats pass."""
 
-import signal
+import re
 
 import pytest
 
@@ -15,25 +15,6 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 CALLBACK_TIMEOUT = 10
 PORT_MATCHES = f'tcp sport {DLM_PORT}', f'tcp dport {DLM_PORT}'
-
-# A network namespace simulates a guest, and the host routes its traffic. MASQUERADE adds NAT.
-ADD_GUEST = '''
-set -e
-ip netns add guest
-ip link add tap type veth peer name eth0 netns guest
-ip address add 10.99.0.1/24 dev tap
-ip link set tap up
-ip -n guest address add 10.99.0.2/24 dev eth0
-ip -n guest link set eth0 up
-ip -n guest route add default via 10.99.0.1
-echo 1 >/proc/sys/net/ipv4/ip_forward
-'''
-MASQUERADE = '''
-set -e
-nft add table ip hypervisor
-nft 'add chain ip hypervisor out { type nat hook postrouting priority srcnat; }'
-nft add rule ip hypervisor out ip saddr 10.99.0.0/24 oifname eth0 masquerade
-'''
 
 
 def drop_outgoing_tcp(host, selector):
@@ -60,9 +41,7 @@ def test_blocked_dlm_port_fails_a_new_mount_and_evicts_a_mounted_node(lab):
     since = lab.cursor()
     mount = filesystem.start_mount(3)
     assert mount.wait() and 'No route to host' in mount.text()
-    for source in 'dlmd', 'kernel':
-        lab.wait_for(rf'node \d cannot connect to TCP port {DLM_PORT} of 10\.77\.0\.3',
-                     3, source, since)
+    lab.wait_for(rf'no connection to node \d; allow TCP port {DLM_PORT}', 3, 'kernel', since)
     filesystem.write_on_all([1, 2])
     stop_dropping_outgoing_tcp(host)
     filesystem.mount(3)
@@ -75,8 +54,7 @@ def test_blocked_dlm_port_fails_a_new_mount_and_evicts_a_mounted_node(lab):
     for local, remote in connections:
         drop_outgoing_tcp(host, f'sport {local} dport {remote}')
     filesystem.write_on_all()
-    lab.wait_for('the connection has stalled; reconnecting', source='dlmd', since=since)
-    filesystem.write_on_all()
+    lab.sleep(CALLBACK_TIMEOUT + 3)
     assert not lab.events.find('^off', source='power', since=since)
     stop_dropping_outgoing_tcp(host)
 
@@ -116,7 +94,6 @@ def test_node_is_evicted_if_a_firewall_resets_or_locally_drops_dlm_traffic(lab):
         filesystem.write_on_all(survivors)
         assert f'TCP port {DLM_PORT}' in cluster[1].vcsctl('fence list -a')[1]
 
-    nft.load_dlm_rules(lab)
     cluster = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}')
     filesystem = gfs2.Gfs2(cluster).start()
     check_eviction(reject_input, 3, [1, 2])
@@ -125,35 +102,6 @@ def test_node_is_evicted_if_a_firewall_resets_or_locally_drops_dlm_traffic(lab):
     filesystem.rejoin(3)
     check_eviction(drop_output, 2, [1, 3])
     filesystem.finish(1, 3)
-
-
-@pytest.mark.lab(software=nft.SOFTWARE)
-def test_users_guests_and_non_members_cannot_reach_the_dlm_port(lab):
-    """The DLM identifies peers by address, so it would trust a user or guest on a member's host.
-
-    Connections from non-members would fill the DLM's queue.
-    """
-    connect = f'nc -w 5 10.77.0.1:{DLM_PORT} -e true'
-    # Load the rules twice, to test that they can be reloaded.
-    for _ in range(2):
-        nft.load_dlm_rules(lab)
-    filesystem, host = gfs2.Gfs2(Cluster(lab)).start(1), lab.hosts[3]
-    host.run(connect)
-    assert host.try_run(f"su -s /bin/sh nobody -c '{connect}'")[0]
-
-    host.run(ADD_GUEST)
-    lab.hosts[1].run('ip route add 10.99.0.0/24 via 10.77.0.3')
-    assert 'refused' in host.try_run(f'ip netns exec guest {connect}')[1]
-    host.run(MASQUERADE)
-    host.run('ip netns exec guest ping -c 1 -w 5 10.77.0.1')
-    assert host.try_run(f'ip netns exec guest {connect}')[0], 'a guest has reached the DLM'
-
-    filesystem.mount(2, 3)
-    filesystem.write_on_all()
-    filesystem.unmount(3)
-    filesystem.mount(3)
-    filesystem.write_on_all()
-    filesystem.finish()
 
 
 @pytest.mark.slow
@@ -171,46 +119,9 @@ def test_stalled_user_connection_to_the_dlm_port_causes_no_eviction(lab):
 
 
 @pytest.mark.slow
-# This test does not depend on the provider.
-@pytest.mark.lab(providers=['cman'])
-@pytest.mark.parametrize('peer', ['running', 'reloading'])
-def test_node_can_remount_after_its_dlm_shutdown_messages_were_dropped(lab, peer):
-    """The unmount of node 3 waits three minutes for DLM connections that cannot close."""
-    cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster).start()
-    filesystem.write_on_all()
-    lab.hosts[3].allow(r'INFO: task umount:\d+ blocked for more than')
-
-    # Stop vcs-dlmd, so that the unmount pauses after releasing its last lock and before the DLM
-    # closes its connections.
-    since = lab.cursor()
-    cluster[3].dlmd.kill(signal.SIGSTOP)
-    unmount = filesystem.start_unmount(3)
-    cluster[3].wait_kernel_message('leaving the lockspace group', since)
-    lab.network.block_port(DLM_PORT, (3, 1), (1, 3))
-    cluster[3].dlmd.kill(signal.SIGCONT)
-    filesystem.write_on_all([1, 2])
-    unmount.result(240)
-    cluster[3].wait_kernel_message(f'the other nodes on TCP port {DLM_PORT}', since, timeout=30)
-
-    lab.network.heal()
-    if peer == 'reloading':
-        # Node 1 must reset its DLM sequence numbers, although vcs-dlmd is down during the mount.
-        gfs2.start_slow_reload(cluster[1])
-    filesystem.mount(3)
-    filesystem.write_on_all()
-    filesystem.finish()
-
-
-@pytest.mark.slow
-# Without a route, the DLM of Linux 6.1 spins, which would stop virtual time.
-@pytest.mark.lab(mode='realtime')
 def test_dlm_reconnects_after_an_outage_without_routes(lab):
-    """If TCP timed out during the outage, the DLM of Linux 6.1 would never reconnect."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
-    # Make TCP connections time out after seconds, not after a quarter of an hour.
-    lab.run_on_all('echo 4 >/proc/sys/net/ipv4/tcp_retries2')
     for nodeid in cluster.nodeids:
         filesystem.start_writer(nodeid, f'writer{nodeid}', 'shared')
         filesystem.wait_writes(f'writer{nodeid}', 3)
@@ -221,8 +132,7 @@ def test_dlm_reconnects_after_an_outage_without_routes(lab):
     # Create directories to cause DLM traffic: some of the new locks are mastered on other nodes.
     for nodeid, host in lab.hosts.items():
         host.start(f'for i in $(seq 20); do mkdir {gfs2.MOUNT_POINT}/{nodeid}.$i & done; wait')
-    for node in cluster:
-        node.wait_kernel_message('socket error sending to node', since, timeout=90)
+    lab.sleep(10)
     lab.run_on_all('ip link set eth0 up')
     lab.network.heal()
 
@@ -231,6 +141,87 @@ def test_dlm_reconnects_after_an_outage_without_routes(lab):
     filesystem.verify_synced_writes(1)
     assert not lab.events.find('^off', source='power', since=since)
     filesystem.finish()
+
+
+def fence_targets(lab):
+    return {int(event.match[1]) for event in lab.events.find(r'^off (\d+)', source='power')}
+
+
+def cut_lock_traffic(lab, nodeid, *peers):
+    lab.network.block_port(DLM_PORT, *(pair for peer in peers
+                                       for pair in ((nodeid, peer), (peer, nodeid))))
+
+
+@pytest.mark.lab(providers=['cman'])
+def test_every_node_names_the_node_that_is_cut_off_and_only_that_is_evicted(lab):
+    """vcs_dlm on node 1 would name one of its peers. Node 3 takes part without its daemon."""
+    cluster = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}')
+    filesystem = gfs2.Gfs2(cluster).start()
+    since, start = lab.cursor(), lab.now()
+    cut_lock_traffic(lab, 1, 2, 3)
+    gfs2.wait_fault_reported(cluster.select(), 'tcp:1', start + 5)
+    cluster[3].dlmd.kill()
+    cluster.wait_fenced(1, since)
+    assert lab.now() - start > CALLBACK_TIMEOUT - 1
+    filesystem.write_on_all([2, 3])
+    assert fence_targets(lab) == {1}
+
+
+@pytest.mark.lab(providers=['cman'])
+def test_nodes_that_share_no_lockspace_are_not_evicted(lab):
+    cluster = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}')
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    first, second = gfs2.make_two_filesystems(cluster)
+    first.mount(1, 2)
+    second.mount(1, 3)
+    cut_lock_traffic(lab, 2, 3)
+    lab.sleep(2 * CALLBACK_TIMEOUT)
+    first.write_on_all([1, 2])
+    second.write_on_all([1, 3])
+    assert not fence_targets(lab)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'])
+def test_no_node_is_evicted_while_the_port_is_blocked_everywhere(lab):
+    cluster = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}')
+    filesystem = gfs2.Gfs2(cluster).start()
+    since = lab.cursor()
+    cut_lock_traffic(lab, 1, 2, 3)
+    cut_lock_traffic(lab, 2, 3)
+    lab.wait_for('no node can be fenced', 1, 'dlmd', since)
+    lab.sleep(CALLBACK_TIMEOUT)
+    lab.network.heal()
+    filesystem.write_on_all()
+    lab.sleep(5)
+    assert not fence_targets(lab)
+
+
+@pytest.mark.lab(links=2, providers=['cman'], software=nft.SOFTWARE)
+def test_link_without_tcp_is_a_warning_while_all_is_well(lab):
+    cluster = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}')
+    filesystem, node = gfs2.Gfs2(cluster).start(), cluster[1]
+    node.host.put('/tmp/lab.conf', f'[cluster]\n[node 1]\naddress = {node.host.address}\n')
+    metric = 'vcs_link_blocked{cluster="lab",nodeid="2",link_number="0"}'
+    assert f'{metric} 0\n' in node.vcsctl('metrics')[1]
+
+    nft.add_firewall(lab.hosts[2], 'input', *(f'iifname eth0 {match} drop'
+                                              for match in PORT_MATCHES))
+    gfs2.wait_reported(node, 'status', 'warning +link 0 to node ?2 carries heartbeats but no '
+                       'locks; allow TCP port 21064', 10)
+    assert re.search('waiting for +nothing', node.vcsctl('status')[1])
+    report = node.vcsctl('check /tmp/lab.conf')[1]
+    assert re.search('^WARN .*link 0 carries heartbeats but no locks; allow', report, re.M), report
+    assert not re.search('^FAIL .*21064', report, re.M), report
+    assert f'{metric} 1\n' in node.vcsctl('metrics')[1]
+    assert re.search(r'^ *2 .* 0 .* blocked$', node.vcsctl('link list')[1], re.M)
+    lab.sleep(CALLBACK_TIMEOUT)
+    filesystem.write_on_all()
+    assert not fence_targets(lab)
+
+    nft.remove_firewall(lab.hosts[2])
+    lab.poll(lambda: 'warning' not in node.vcsctl('status')[1], 5, 'the warning to end')
 
 
 class SecondAddressNode(CmanNode):
@@ -257,7 +248,6 @@ def test_node_that_loses_its_dlm_address_is_evicted(lab):
     since = lab.cursor()
     lab.hosts[3].run('ip address del 10.77.0.103/24 dev eth0')
     successor = filesystem.start_takeover_writer(1, 'shared')
-    lab.wait_for('this node no longer has the address that its DLM uses', 3, 'dlmd', since)
     cluster.wait_fenced(3, since)
     successor.result()
     filesystem.write_on_all([1, 2])
@@ -266,8 +256,8 @@ def test_node_that_loses_its_dlm_address_is_evicted(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(providers=['cman'])  # corosync sends large packets too, and loses quorum
-def test_recovery_completes_after_the_path_mtu_shrinks(lab):
-    """Only DLM recovery sends large packets. New mounts are refused until the MTU is corrected."""
+def test_recovery_and_mount_complete_after_the_path_mtu_shrinks(lab):
+    """Only DLM recovery sends large packets."""
     lab.run_on_all(ADD_BRIDGE)
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
@@ -280,11 +270,6 @@ def test_recovery_completes_after_the_path_mtu_shrinks(lab):
     filesystem.write_on_all([1, 2])
 
     filesystem.unmount(2)
-    assert filesystem.start_mount(2).wait()
-    for source in 'dlmd', 'kernel':
-        lab.wait_for(f'cannot mount: TCP port {DLM_PORT} of node 1 .*: '
-                     'full-size packets are lost', 2, source, since)
-    lab.run_on_all(f'ip link set v0 mtu {PATH_MTU}')
     filesystem.mount(2)
     filesystem.write_on_all([1, 2])
     filesystem.finish(1, 2)

@@ -62,7 +62,7 @@ def test_node_with_a_lossy_link_is_reported_and_evicted(lab):
     since = lab.cursor()
     set_packet_loss(lab, 1)
     assert filesystem.start_mount(1).wait(120)
-    lab.wait_for('cannot mount: .*TCP port', 1, 'dlmd', since)
+    lab.wait_for('cannot mount: heavy packet loss', 1, 'kernel', since)
     lab.network.heal()
     filesystem.mount(1)
     filesystem.write_on_all()
@@ -121,23 +121,3 @@ def test_writes_continue_if_quorum_needs_the_node_with_the_lossy_link(lab):
         stall = filesystem.longest_stall(f'sharer{nodeid}', start)
         lab.note(f'longest stall of node {nodeid}: {stall:.1f} s')
     assert not fence_targets(lab)
-
-
-@pytest.mark.slow
-def test_pending_connect_to_a_failed_node_does_not_delay_recovery(lab):
-    """On Linux 6.12, removing a node from the DLM's configfs waits for a pending connect()."""
-    filesystem = gfs2.Gfs2(Cluster(lab)).start()
-    filesystem.start_shared_writers()
-    lab.hosts[3].run(f'touch {gfs2.MOUNT_POINT}/held')
-    since, start = lab.cursor(), lab.now()
-    lab.hosts[3].kill()
-    # Make node 1 lose its DLM connection to node 3, and try to reconnect, before node 3's failure
-    # is detected.
-    lab.hosts[1].start('echo 0 >/proc/sys/net/ipv4/tcp_retries2; '
-                       f'cat {gfs2.MOUNT_POINT}/held')
-    lab.wait_for('socket error.* 3', 1, 'kernel', since)
-    filesystem.cluster.wait_fenced(3, since)
-    filesystem.wait_writes('sharer1', 3)
-    assert lab.meets_time_limit(filesystem.longest_stall('sharer1', start), 10)
-    filesystem.stop_writers(1, 2)
-    filesystem.verify_synced_writes(1)

@@ -43,15 +43,7 @@ def assert_mount_refused(filesystem, nodeid, options, cause):
 
 def assert_mounts_are_kept_out(filesystem, nodeid, holder):
     assert_mount_refused(filesystem, nodeid, None,
-                         'running fsck.gfs2 or the like' if filesystem.lab.needs.kernel_dlm else
                          f'cannot mount: node {holder} has exclusive use')
-
-
-def mount_after_claim(filesystem, *nodeids):
-    """Mount at once. Only vcs-dlmd waits for a claim that is about to end."""
-    if filesystem.lab.needs.kernel_dlm:
-        filesystem.lab.sleep(1)
-    filesystem.mount(*nodeids)
 
 
 def start_mkfs_at_its_prompt(host):
@@ -88,7 +80,7 @@ def test_filesystem_in_use_is_refused_and_unused_one_is_taken_exclusively(lab):
     filesystem.write_on_all([3])
     filesystem.unmount(3)
     assert 'fsck.gfs2 complete' in lab.hosts[2].run(FSCK)
-    mount_after_claim(filesystem)
+    filesystem.mount()
     assert filesystem.verify_synced_writes(1) == 9
     filesystem.finish()
 
@@ -144,7 +136,7 @@ def test_claim_lasts_as_long_as_its_program(lab):
         lab.hosts[3].run(f'vcsctl {command}')
     lab.sleep(15)
     mkfs.kill(signal.SIGKILL)
-    mount_after_claim(filesystem, 1)
+    filesystem.mount(1)
     filesystem.unmount(1)
 
     # Nor does an error in a lock_nolock mount.
@@ -174,7 +166,6 @@ def test_claim_lasts_as_long_as_its_program(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(any_manager=False)
 def test_waiting_mount_notices_a_new_name_and_eviction_ends_the_program(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
@@ -183,7 +174,7 @@ def test_waiting_mount_notices_a_new_name_and_eviction_ends_the_program(lab):
     since = lab.cursor()
     mkfs = start_mkfs_at_its_prompt(lab.hosts[2])
     mount = filesystem.start_mount(1)
-    lab.wait_for('gfs: joining the lockspace group', 1, 'kernel', since)
+    lab.poll(lambda: lab.hosts[1].glob('/sys/fs/gfs2/lab:gfs/id'), 1, 'the mount to begin')
     lab.hosts[2].run('echo y >/tmp/answer')
     mkfs.result()
     assert mount.wait(), 'lab:new was mounted with the locks of lab:gfs'

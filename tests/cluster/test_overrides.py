@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Overrides of quorum or fencing are refused if there is evidence that a node is running."""
 
-import signal
 
 import pytest
 
@@ -191,12 +190,6 @@ def test_mount_is_refused_if_the_join_module_parameter_omits_a_node(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
-def test_vcs_dlm_refuses_a_mount_after_a_join_by_module_parameter(lab):
-    assert_second_cluster_cannot_mount(lab, 'which skips the nodelist checks; rejoin with vcsctl')
-
-
-@pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, providers=['userbridge'], portable=False)
 def test_corosync_conf_that_omits_known_nodes_cannot_form_a_cluster(lab):
     first, _ = isolate_former_member(lab)
@@ -291,17 +284,12 @@ def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
     configuration.make_fence_device_unreachable(first.host)
     first.vcsctl_must_fail(confirm, evidence)
 
-    # The disk heartbeats continue after a reload of vcs-dlmd. A hung disk only postpones the
-    # reload.
+    # The disk heartbeats continue after a reload of vcs-dlmd, which a hung disk does not delay.
     lab.disk.hold(2)
     lab.poll(lambda: lab.disk.held_writes(2), what='a heartbeat in flight')
-    since = lab.cursor()
-    cluster[2].dlmd.kill(signal.SIGHUP)
-    lab.wait_for('filesystems can be mounted', 2, 'dlmd', since)
-    lab.sleep(15)
-    since = lab.cursor()
+    gfs2.reload_dlmd(cluster[2])
+    lab.sleep(5)
     lab.disk.release(2)
-    lab.wait_for('filesystems can be mounted', 2, 'dlmd', since)
     first.vcsctl_must_fail(confirm, evidence)
 
     # Failed heartbeat writes, as after a storage fence, are logged once and do not disturb GFS2.
@@ -359,6 +347,19 @@ def test_quorate_nodes_that_wait_for_a_fence_are_not_removed(lab):
     cluster[1].vcsctl_must_fail(REMOVE_OTHERS, 'writes heartbeats to its disk')
 
 
+@pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
+def test_confirm_warns_that_a_node_without_the_daemon_writes_no_heartbeats(lab):
+    cluster = Cluster(lab)
+    gfs2.Gfs2(cluster).start()
+    cluster[3].dlmd.kill()
+    gfs2.wait_reported(cluster[1], 'status', 'vcs-dlmd is NOT running on')
+    kill_unfenceable_node(lab, 3)
+    configuration.make_fence_device_unreachable(lab.hosts[1])
+    assert 'node 3 was not running vcs-dlmd' in lab.hosts[1].run(
+        'exec vcsctl fence confirm lab 3 --yes', 120)
+
+
 @pytest.mark.lab(**gfs2.NEEDS)
 def test_confirm_succeeds_while_live_members_write_to_their_journals(lab):
     cluster = Cluster(lab)
@@ -413,14 +414,15 @@ def test_confirm_of_a_dead_node_succeeds_while_its_peers_write(lab):
     # Without a mount, node 1 does not know which journals the others use.
     cluster[1].vcsctl_must_fail('fence confirm lab 4 --yes', 'Run this command on node 2')
 
-    # Node 3 mounted after node 2. vcs-dlmd on node 3 must remember node 2's journal ID across a
-    # reload, because the daemon can receive no group message until the fence completes.
-    gfs2.reload_dlmd(cluster[3])
+    # The kernel keeps the journal IDs, so they outlast the daemons while the groups are blocked.
+    for nodeid in 2, 3:
+        cluster[nodeid].dlmd.kill()
+    lab.sleep(6)
     configuration.make_fence_device_unreachable(lab.hosts[3])
     confirm = lab.hosts[3].start('exec vcsctl fence confirm lab 4 --yes')
     filesystem.wait_writes('own2', 10)
     assert confirm.running
-    assert 'cannot check whether' not in confirm.result(120)
+    assert 'writes no disk heartbeats' not in confirm.result(120)
     filesystem.start_takeover_writer(2, 'own4').result()
     filesystem.verify_synced_writes(3)
 

@@ -11,7 +11,6 @@ import signal
 import pytest
 
 from stack import configuration, gfs2
-from stack.bridge import ADD_BRIDGE, PATH_MTU
 from stack.cluster import Cluster
 
 STALL_SECONDS = 5
@@ -25,21 +24,20 @@ FAULTS = []
 
 
 def fault(causes, tier='slow', providers=('cman', 'userbridge'), seconds=8, stalls=True,
-          prepare=None, with_corosync=None, **cluster_arguments):
+          with_corosync=None, **cluster_arguments):
     """Register a function that injects a fault.
 
     causes   a pattern for all wait causes that "vcsctl status" may report; the
              first alternative must occur
     seconds  how long the writers are observed afterwards
     stalls   False if the writers need not stall: they may continue, or fail with an error
-    prepare  called with the lab before the cluster forms
     with_corosync  replaces causes if corosync provides membership
     """
     def register(inject):
         inject.causes = {'cman': causes,
                          'userbridge': f'{with_corosync or causes}|{COROSYNC_DETECTION_CAUSES}'}
         inject.seconds, inject.stalls = seconds, stalls
-        inject.providers, inject.prepare = providers, prepare
+        inject.providers = providers
         inject.cluster_arguments = cluster_arguments
         FAULTS.append(pytest.param(inject, id=inject.__name__, marks=getattr(pytest.mark, tier)))
         return inject
@@ -207,37 +205,28 @@ def frames_lost(site):
     site.lab.network.set_loss({pair: 0.25 for other in (2, 3) for pair in ((1, other), (other, 1))})
 
 
-@fault(r'tcp:\d')
+@fault('tcp:3')
 def dlm_port_blocked(site):
     site.lab.network.block_port(gfs2.DLM_PORT, (3, 1), (3, 2))
-
-
-@fault(r'tcp:\d|start(:\d)?', tier='release', stalls=False,
-       with_corosync=r'quorum|heartbeat:\d|start(:\d)?',
-       prepare=lambda lab: lab.run_on_all(ADD_BRIDGE))
-def path_mtu_shrinks(site):
-    """Reduce the MTU and fail a node, because only a recovery sends long messages."""
-    site.lab.run_on_all(f'ip link set eth0 mtu {PATH_MTU}')
-    site.fail_node()
 
 
 # Daemons
 
 
-@fault('daemon:3|read:3', seconds=7)
-def dlmd_stopped(site):
-    """Stop vcs-dlmd on node 3, and start writers that take POSIX locks.
-
-    Only POSIX locks need the daemon while the membership is stable.
-    """
-    site.cluster[3].dlmd.kill(signal.SIGSTOP)
-    for nodeid in site.cluster.nodeids:
-        site.start_writer(nodeid, 'posix', '-p', pause_ms=20)
+@fault('disk:3', seconds=7)
+def disk_hangs_while_dlmd_restarts(site):
+    site.hang_disk(3)
+    site.lab.sleep(2)
+    site.cluster[1].dlmd.kill()
+    site.lab.sleep(1)
+    gfs2.start_dlmd(site.cluster, 1)
 
 
-@fault('daemon:3|client')
-def dlmd_killed(site):
-    site.cluster[3].dlmd.kill()
+@fault(r'tcp:\d')
+def dlm_port_blocked_without_dlmd(site):
+    for node in site.cluster:
+        node.dlmd.kill()
+    site.lab.network.block_port(gfs2.DLM_PORT, (3, 1), (3, 2))
 
 
 @fault('messages|fence:3|provider|quorum|heartbeat:3|read:3|listeners', providers=['userbridge'],
@@ -274,21 +263,10 @@ def disk_hangs_during_recovery(site):
     site.hang_disk(1, 2)
 
 
-@fault('daemon:3|client|heartbeat:3|fence:3|journals', tier='release', seconds=25)
+@fault('heartbeat:3|fence:3|journals', tier='release', seconds=12, stalls=False)
 def disk_lost(site):
     gfs2.expect_panic(site.lab.hosts[3])
     site.lab.disk.block(3)
-
-
-@fault('stop:1|stop|daemon:1', seconds=7)
-def mount_waits_for_a_stopped_daemon(site):
-    for nodeid, job in site.writers.values():
-        if nodeid == 3:
-            job.kill()
-            job.wait()
-    site.filesystem.unmount(3)
-    site.cluster[1].dlmd.kill(signal.SIGSTOP)
-    site.start_writer(3, 'new', setup=f'mount -t gfs2 /dev/shared {gfs2.MOUNT_POINT} &&')
 
 
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
@@ -296,8 +274,6 @@ def mount_waits_for_a_stopped_daemon(site):
 def test_every_stall_has_a_reported_cause(lab, inject):
     if lab.provider.PROVIDER not in inject.providers:
         pytest.skip(f'this fault applies only to {inject.providers}')
-    if inject.prepare:
-        inject.prepare(lab)
     site = Site(lab, **inject.cluster_arguments)
     # A healthy cluster must report no cause, or the checks below would pass trivially.
     assert re.search('waiting for +nothing', lab.hosts[1].run('exec vcsctl status lab'))

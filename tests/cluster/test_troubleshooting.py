@@ -142,10 +142,9 @@ def test_documented_command_diagnoses_a_failed_mount(lab):
 
     filesystem = create_filesystem(cluster, 2)
     filesystem.mount(1)
-    third.run(gfs2.LOAD_MODULES)
-    wait_diagnosis(third, NO_MOUNT, 'Transport endpoint is not connected')
-    configuration.wait_output(third, 'check', 'FAIL  GFS2      vcs-dlmd is NOT running')
-    configuration.wait_output(third, 'status', 'filesystems  vcs-dlmd is NOT running')
+    gfs2.load_modules(third)
+    configuration.wait_output(third, 'check', 'WARN  node3     vcs-dlmd is NOT running')
+    configuration.wait_output(third, 'status', 'warning      vcs-dlmd is NOT running on node3')
     assert 'vcs-dlmd' not in second.try_run('vcsctl check; vcsctl status', 120)[1]
     gfs2.start_dlmd(cluster, 3)
 

@@ -87,13 +87,14 @@ $(unit)/vcsctl/membership_test: mocked += bootstrap_record_check modules_are_ins
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster_raw nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \
-	declared_off_hold declared_off_add
+	declared_off_hold declared_off_add dlm_reports_walk
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_and_fence override_verify_single_node_join next_kernel_without_modules
 $(unit)/vcsctl/patched_modules_test: mocked += geteuid glob uname check_report \
 	patched_package_is_installed patched_modules_are_installed patched_loaded_version \
 	patched_installed_version patched_build_error module_differs_from_installed_file \
 	module_try_load grub_default_kernel
+$(unit)/vcsctl/probe_test: mocked += sendto
 $(unit)/vcsctl/quorum_test: mocked += nodelist_change_begin resolve_node_or_exit \
 	nodelist_change_apply nodelist_change_end \
 	get_node_label node_name override_verify_and_fence vcsctl_is_quorate vcsctl_dump \
@@ -107,6 +108,10 @@ $(unit)/vcsctl/summary_test: mocked += node_label node_name
 $(call tests_of,corosyncd): $(unit)/corosyncd/world.o
 $(unit)/corosyncd/reload_test: mocked += fsync
 
+$(unit)/dlmd/admit_test: mocked += access file_read_devno file_read_line file_read_value \
+	loaded_module_has_fixes nodelist_verify_and_save device_uses_only_cluster_disks \
+	fs_claim_find_holder vcs_client_open fs_location_check fs_location_add
+$(unit)/dlmd/fs_health_test: mocked += clock_gettime file_read_line
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \

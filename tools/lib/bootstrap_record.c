@@ -135,7 +135,7 @@ bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *
 	if (dir < 0)
 		return false;
 	/*
-	 * vcsctl and the threads of vcs-dlmd may write the record concurrently, through the same
+	 * vcsctl and several runs of vcs-dlmd may write the record concurrently, through the same
 	 * temporary file, so lock the directory.
 	 */
 	written = !flock(dir, LOCK_EX) && bootstrap_record_write(cluster, list);

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Names of the groups that vcs-dlmd joins: one shared "health" group, and one per lockspace. */
+/* Names of the groups that vcs_dlm joins. */
 #ifndef LIB_DLM_GROUP_H
 #define LIB_DLM_GROUP_H
 
-#include <stdbool.h>
 #include <string.h>
-#include <unistd.h>
 
 #define DLM_HEALTH_GROUP	"dlm"
 /* A node is in this group from its first lockspace to its last. */
@@ -18,15 +16,6 @@ static inline const char *dlm_group_lockspace_name(const char *group)
 	size_t len = strlen(DLM_GROUP_PREFIX);
 
 	return strncmp(group, DLM_GROUP_PREFIX, len) ? NULL : group + len;
-}
-
-/*
- * Returns true if the experimental module vcs_dlm is loaded. That module then joins the groups of
- * the lockspaces in place of vcs-dlmd.
- */
-static inline bool vcs_dlm_is_loaded(void)
-{
-	return !access("/sys/module/vcs_dlm", F_OK);
 }
 
 #endif

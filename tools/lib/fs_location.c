@@ -155,7 +155,6 @@ static bool filesystem_read(struct filesystem *fs, dev_t device)
 static const char *write_record(const struct filesystem *fs, dev_t device)
 {
 	union record record;
-	const struct disk_write write = { RECORD_OFFSET, &record };
 	struct disk disk;
 
 	if (fs->recorded.state == RECORD_FOREIGN)
@@ -163,7 +162,7 @@ static const char *write_record(const struct filesystem *fs, dev_t device)
 	encode_record(&record, fs->owner, fs->recorded.generation, &fs->recorded.identity);
 	if (!disk_open(&disk, device, true))
 		return "cannot open the disk for writing";
-	bool ok = disk.write(&disk, &write, 1, sizeof(record)) && disk.sync(&disk);
+	bool ok = disk.write(&disk, RECORD_OFFSET, &record, sizeof(record)) && disk.sync(&disk);
 
 	disk_close(&disk);
 	return ok ? NULL : "cannot write to the disk";

@@ -10,23 +10,14 @@
 
 /* Buffer alignment for O_DIRECT. Offsets and lengths need only be aligned to the block size. */
 #define DISK_ALIGN	4096
-#define DISK_WRITES	64
 #define DISK_PATH_MAX	256
-
-struct disk_write {
-	uint64_t at;
-	const void *data;
-};
 
 /* An open block device. On failure, its operations return false and set errno. */
 struct disk {
 	uint64_t size;
 	int fd;
-	unsigned long aio;
 	bool (*read)(struct disk *disk, uint64_t at, void *data, size_t len);
-	/* Writes up to DISK_WRITES buffers of @len bytes each, in any order. */
-	bool (*write)(struct disk *disk, const struct disk_write *writes,
-		      unsigned int nr, size_t len);
+	bool (*write)(struct disk *disk, uint64_t at, const void *data, size_t len);
 	/* Flushes the write cache of the device. */
 	bool (*sync)(struct disk *disk);
 	void *arg;	/* private data for custom read, write and sync operations */

@@ -3,11 +3,8 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
-#include <linux/rtnetlink.h>
 #include <netdb.h>
-#include <netlink/attr.h>
-#include <netlink/msg.h>
-#include <netlink/socket.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <syslog.h>
@@ -253,7 +250,7 @@ bool cluster_links_update(struct cluster_links *links, struct vcs_client *client
 		return false;
 	/*
 	 * Take each member's link 0 address from the view. Even if the nodelist has a new address,
-	 * the member and its DLM keep using the address that the member had when it joined.
+	 * the member keeps using the address that the member had when it joined.
 	 */
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
@@ -285,80 +282,6 @@ bool link_is_only_working_link(const struct node_links *peer, unsigned int link)
 	return peer->state[link] == VCS_LINK_UP || peer->state[link] == VCS_LINK_UNSTABLE;
 }
 
-static int parse_route(struct nl_msg *msg, void *arg)
-{
-	const struct rtmsg *header = nlmsg_data(nlmsg_hdr(msg));
-	struct nlattr *attrs[RTA_MAX + 1];
-	struct link_route *route = arg;
-
-	if (nlmsg_parse(nlmsg_hdr(msg), sizeof(*header), attrs, RTA_MAX, NULL))
-		return NL_SKIP;
-	if (attrs[RTA_GATEWAY]) {
-		nla_memcpy(&route->next_hop.addr, attrs[RTA_GATEWAY], sizeof(route->next_hop.addr));
-	} else if (attrs[RTA_VIA]) {
-		const struct rtvia *via = nla_data(attrs[RTA_VIA]);
-
-		route->next_hop = (struct link_addr){ .family = via->rtvia_family };
-		memcpy(&route->next_hop.addr, via->rtvia_addr, link_addr_len(&route->next_hop));
-	}
-	route->ifindex = attrs[RTA_OIF] ? nla_get_u32(attrs[RTA_OIF]) : 0;
-	route->table = attrs[RTA_TABLE] ? nla_get_u32(attrs[RTA_TABLE]) : 0;
-	return NL_OK;
-}
-
-struct link_route link_route_lookup(const struct link_addr *from, const struct link_addr *to,
-				    uint8_t protocol)
-{
-	struct rtmsg header = {
-		.rtm_family = to->family,
-		.rtm_dst_len = 8 * link_addr_len(to),
-		.rtm_src_len = from ? 8 * link_addr_len(from) : 0,
-		/* Without this flag, IPv4 reports the main table for every route. */
-		.rtm_flags = to->family == AF_INET ? RTM_F_LOOKUP_TABLE : 0,
-	};
-	struct nl_msg *msg = nlmsg_alloc_simple(RTM_GETROUTE, 0);
-	struct nl_sock *socket = nl_socket_alloc();
-	struct link_route route = { .next_hop = *to };
-
-	if (msg && socket && !nl_connect(socket, NETLINK_ROUTE) &&
-	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, parse_route, &route) &&
-	    !nlmsg_append(msg, &header, sizeof(header), NLMSG_ALIGNTO) &&
-	    !nla_put(msg, RTA_DST, link_addr_len(to), &to->addr) &&
-	    !(from && nla_put(msg, RTA_SRC, link_addr_len(from), &from->addr)) &&
-	    !nla_put_u8(msg, RTA_IP_PROTO, protocol) && nl_send_auto(socket, msg) >= 0)
-		nl_recvmsgs_default(socket);
-	nl_socket_free(socket);
-	nlmsg_free(msg);
-	return route;
-}
-
-bool link_route_leaves_from(const struct link_route *route, const struct link_addr *local)
-{
-	struct link_interface interface;
-
-	return link_interface_find(&interface, local) &&
-	       if_nametoindex(interface.name) == route->ifindex;
-}
-
-unsigned int link_used_by_dlm(const struct link_addr *self, const struct link_addr *peer)
-{
-	struct link_route route;
-
-	if (!peer[0].family)
-		return 0;
-	route = link_route_lookup(NULL, &peer[0], IPPROTO_TCP);
-	if (route.table != FAILOVER_TABLE)
-		return 0;
-	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
-		if (link_addr_equal(&route.next_hop, &peer[link]))
-			return link;
-	/* The next hop is a router, so only the interface identifies the link. */
-	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
-		if (link_route_leaves_from(&route, &self[link]))
-			return link;
-	return 0;
-}
-
 bool link_interface_find(struct link_interface *interface, const struct link_addr *addr)
 {
 	struct ifaddrs *all, *entry;
@@ -374,23 +297,6 @@ bool link_interface_find(struct link_interface *interface, const struct link_add
 		snprintf(interface->name, sizeof(interface->name), "%.*s",
 			 (int)strcspn(entry->ifa_name, ":"), entry->ifa_name);
 		break;
-	}
-	freeifaddrs(all);
-	return entry;
-}
-
-bool link_subnet_is_local(const struct link_addr *addr)
-{
-	struct link_interface interface;
-	struct ifaddrs *all, *entry;
-
-	if (getifaddrs(&all))
-		return true;
-	for (entry = all; entry; entry = entry->ifa_next) {
-		interface.addr = link_addr_from_sockaddr(entry->ifa_addr);
-		interface.netmask = link_addr_from_sockaddr(entry->ifa_netmask);
-		if (!(entry->ifa_flags & IFF_LOOPBACK) && link_subnet_contains(&interface, addr))
-			break;
 	}
 	freeifaddrs(all);
 	return entry;

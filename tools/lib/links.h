@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The redundant links of a cluster. A node has one address for each link, and link N of one node
- * talks to link N of another. The address of link 0 identifies the node, for example to the DLM.
+ * talks to link N of another. The address of link 0 identifies the node.
  */
 #ifndef LIB_LINKS_H
 #define LIB_LINKS_H
@@ -69,30 +69,6 @@ bool peer_is_sending_heartbeats(const struct node_links *peer);
 /* Returns true if the heartbeats of @peer arrive on @link, and on no other link that is up. */
 bool link_is_only_working_link(const struct node_links *peer, unsigned int link);
 
-/* The routing table of vcs-dlmd's failover routes. Its ID is the DLM's port number. */
-#define FAILOVER_TABLE	21064
-
-struct link_route {
-	/* The router, or the destination itself if there is no router in between or no route. */
-	struct link_addr next_hop;
-	unsigned int ifindex;	/* outgoing interface, or 0 if there is no route */
-	uint32_t table;		/* routing table, or 0 if there is no route */
-};
-
-/*
- * Like "ip route get TO from FROM ipproto PROTOCOL". @from may be NULL. @protocol is IPPROTO_TCP or
- * IPPROTO_UDP.
- */
-struct link_route link_route_lookup(const struct link_addr *from, const struct link_addr *to,
-				    uint8_t protocol);
-/* Returns true if @route uses the interface that has the address @local. */
-bool link_route_leaves_from(const struct link_route *route, const struct link_addr *local);
-/*
- * Returns the link over which this host is routing the DLM's traffic to @peer. That is link 0
- * unless vcs-dlmd has moved the traffic. @self and @peer have VCS_LINKS_MAX addresses each.
- */
-unsigned int link_used_by_dlm(const struct link_addr *self, const struct link_addr *peer);
-
 /* The network interface that has the local address of a link. */
 struct link_interface {
 	char name[IF_NAMESIZE];
@@ -103,11 +79,6 @@ struct link_interface {
  * Finds the local interface, other than loopback, that has @addr. Returns false if there is none.
  */
 bool link_interface_find(struct link_interface *interface, const struct link_addr *addr);
-/*
- * Returns true if @addr is in the subnet of an interface other than loopback. Also returns true if
- * the interfaces cannot be listed.
- */
-bool link_subnet_is_local(const struct link_addr *addr);
 /* Returns true if @peer is in the subnet of @interface, so that no router is in between. */
 bool link_subnet_contains(const struct link_interface *interface, const struct link_addr *peer);
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Tests whether the DLM port of another node is reachable. Only a SYN is sent, because the remote
- * DLM would mistake an established connection for a connection from this node's DLM. The remote
- * kernel replies with a SYN-ACK, the local kernel sends a reset, and neither DLM notices.
+ * Tests whether the DLM port of another node is reachable, whether or not its DLM is running. The
+ * probes are raw TCP segments that only the remote kernel sees.
  */
 #ifndef LIB_TCP_PROBE_H
 #define LIB_TCP_PROBE_H
@@ -16,19 +15,10 @@
 #define REACH_MAX	VCS_GROUP_MEMBERS_MAX
 #define REACH_LOSS_UNKNOWN	(-1)
 
-enum reach {
-	REACH_NONE,
-	REACH_SMALL,	/* only small packets get through */
-	REACH_ALL,
-};
-
 struct reach_node {
 	struct sockaddr_storage addr;
-	/* Set by tcp_probe_reachability(): */
-	enum reach reach;
-	bool refused;		/* the node sent a RST, so its port is closed */
-	/* Set by tcp_probe_packet_loss(): */
-	int loss;		/* percentage of probes lost, or REACH_LOSS_UNKNOWN */
+	bool responds;	/* set by tcp_probe_reachability(), even if the port is closed */
+	int loss;	/* set by tcp_probe_packet_loss(): a percentage, or REACH_LOSS_UNKNOWN */
 };
 
 /* Compares two addresses, ignoring their ports. */

@@ -19,6 +19,7 @@
 #include "lib/reserved_disks.h"
 #include "admit.h"
 #include "kmsg.h"
+#include "loss.h"
 #include "nodelist_check.h"
 
 #define RETRY_MS	50
@@ -122,6 +123,41 @@ static int wait_until_unclaimed(const char *cluster, const char *name)
 	return -EPERM;
 }
 
+/* One sound connection shows that the fault is not at this node. */
+static bool all_connections_are_lossy(const char *cluster, const struct members *members,
+				      bool only_dlm)
+{
+	int loss[VCS_NODELIST_MAX_NODES];
+	bool any = false;
+
+	loss_measure(cluster, members, only_dlm, loss);
+	for (size_t i = 0; i < members->nr; i++) {
+		if (loss[i] != LOSS_UNKNOWN && loss[i] < LOSS_SEVERE)
+			return false;
+		any |= loss[i] >= LOSS_SEVERE;
+	}
+	return any;
+}
+
+/* A node that was evicted for packet loss would otherwise mount, and stall the others again. */
+static int check_packet_loss(const char *cluster, const char *name)
+{
+	struct members members;
+
+	members_query(&members, cluster);
+
+	const struct member *local = members_find(&members, members.local_nodeid);
+
+	if (!local || local->runs_dlm || !members.is_settled ||
+	    !all_connections_are_lossy(cluster, &members, true) ||
+	    !all_connections_are_lossy(cluster, &members, false))
+		return 0;
+	log_kmsg(LOG_ERR,
+		 "%s: cannot mount: heavy packet loss to the other nodes; check this node's cables, switch ports and network cards",
+		 name);
+	return -EPERM;
+}
+
 int admit_lockspace(const char *cluster, const char *name)
 {
 	dev_t device;
@@ -132,6 +168,7 @@ int admit_lockspace(const char *cluster, const char *name)
 	       wait_until_member(cluster, name, device) ?:
 	       nodelist_verify_and_save(cluster, name) ?:
 	       check_storage_fencing(cluster, name, device) ?:
+	       check_packet_loss(cluster, name) ?:
 	       (device ? wait_until_unclaimed(cluster, name) : 0);
 }
 

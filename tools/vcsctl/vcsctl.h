@@ -237,4 +237,9 @@ static inline const char *cluster_state_reason(const json_t *update)
 	return vcs_json_str(update, "reason");
 }
 
+static inline bool starts_with(const char *text, const char *prefix)
+{
+	return !strncmp(text, prefix, strlen(prefix));
+}
+
 #endif

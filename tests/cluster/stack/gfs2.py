@@ -2,6 +2,7 @@
 """The kernel's GFS2 on a cluster, managed by vcs_dlm."""
 
 import re
+import signal
 
 from lab import initramfs
 from lab.errors import CheckFailed, LabError
@@ -69,6 +70,13 @@ def start_dlmd(cluster, *nodeids):
         node.dlmd = node.host.spawn(f'exec vcs-dlmd -f {cluster.name}', 'dlmd')
         cluster.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
     cluster.parallel(start_on_node, nodeids)
+
+
+def reload_dlmd(node):
+    """Make vcs-dlmd execute the installed program, and wait until that is ready."""
+    since = node.lab.cursor()
+    node.dlmd.kill(signal.SIGHUP)
+    node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
 
 
 def stall_recovery(node):

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests disk access for journal replay, on a memfd that stands in for the disk. */
+/* Tests disk access on a memfd that stands in for the disk. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -58,17 +58,14 @@ static void test_page_cache_is_bypassed(void **state)
 	assert_int_equal(disk.size, BLOCKS * DISK_ALIGN);
 }
 
-static void test_one_failed_write_fails_the_whole_batch(void **state)
+static void test_failed_write_is_reported(void **state)
 {
 	static char block[DISK_ALIGN] = "written", read[DISK_ALIGN];
-	const struct disk_write writes[] = {
-		{ 0, block }, { BLOCKS * DISK_ALIGN, block }, { DISK_ALIGN, block },
-	};
 
-	assert_true(disk.write(&disk, writes, 1, DISK_ALIGN));
+	assert_true(disk.write(&disk, 0, block, DISK_ALIGN));
 	assert_true(disk.read(&disk, 0, read, DISK_ALIGN));
 	assert_string_equal(read, block);
-	assert_false(disk.write(&disk, writes, 3, DISK_ALIGN));
+	assert_false(disk.write(&disk, BLOCKS * DISK_ALIGN, block, DISK_ALIGN));
 	assert_false(disk.read(&disk, BLOCKS * DISK_ALIGN, read, DISK_ALIGN));
 }
 
@@ -81,7 +78,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_page_cache_is_bypassed),
-		cmocka_unit_test(test_one_failed_write_fails_the_whole_batch),
+		cmocka_unit_test(test_failed_write_is_reported),
 		cmocka_unit_test(test_sync_error_is_reported),
 	};
 

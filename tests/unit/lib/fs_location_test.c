@@ -23,11 +23,10 @@ static bool read_image(struct disk *disk, uint64_t at, void *data, size_t len)
 	return !record_is_unreadable || at != RECORD_OFFSET;
 }
 
-static bool write_image(struct disk *disk, const struct disk_write *writes, unsigned int nr,
-			size_t len)
+static bool write_image(struct disk *disk, uint64_t at, const void *data, size_t len)
 {
 	if (++nr_writes > writes_to_lose)
-		memcpy((char *)disk->arg + writes->at, writes->data, len);
+		memcpy((char *)disk->arg + at, data, len);
 	return true;
 }
 

@@ -159,9 +159,9 @@ static void check_reports_cluster_state(void **state)
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  minigfs   waiting for stop:2, for 2 min 5 s; recovery cannot start");
 	assert_output("; run \"vcsctl status\" on node 2");
-	world.waiting_for = "deadlock:2";
+	world.waiting_for = "frozen:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_output("waiting for deadlock:2, for 2 min 5 s; node 2 cannot replay a journal");
+	assert_output("waiting for frozen:2, for 2 min 5 s; node 2 has frozen");
 	world.waiting_for = NULL;
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
@@ -170,35 +170,6 @@ static void check_reports_cluster_state(void **state)
 	world.joining = true;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  state     joining: 1 vote is heard of");
-	remove_conf();
-}
-
-/*
- * While a restart of the vcs-dlmd unit is pending, the old daemon keeps running, but systemd shows
- * the unit only as "activating".
- */
-static void check_detects_pending_dlmd_restart(void **state)
-{
-	char systemctl[64], *path = strdup(getenv("PATH"));
-	FILE *file;
-
-	(void)state;
-	write_conf("");
-	write_key();
-	snprintf(systemctl, sizeof(systemctl), "%s/systemctl", conf_dir);
-	file = fopen(systemctl, "w");
-	fputs("#!/bin/sh\necho activating\n", file);
-	fclose(file);
-	chmod(systemctl, 0700);
-	setenv("PATH", conf_dir, 1);
-	vcsctl(&cmd_check, conf_path, "");
-	assert_null(strstr(output, "vcs-dlmd"));
-	world.listener = "dlm:data";
-	vcsctl(&cmd_check, conf_path, "");
-	assert_output("WARN  GFS2      vcs-dlmd@alpha was stopped while");
-	setenv("PATH", path, 1);
-	free(path);
-	unlink(systemctl);
 	remove_conf();
 }
 
@@ -211,7 +182,6 @@ int main(void)
 		cmocka_unit_test_setup(check_severity_depends_on_unfence_state, world_setup),
 		cmocka_unit_test_setup(check_detects_fenced_node_that_is_still_running,
 				       world_setup),
-		cmocka_unit_test_setup(check_detects_pending_dlmd_restart, world_setup),
 		cmocka_unit_test_setup(storage_fenced_node_is_not_reported_as_blocking_recovery,
 				       world_setup),
 	};

@@ -14,6 +14,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 #include "lib/disk_heartbeat.h"
+#include "lib/dlm_state.h"
 #include "lib/gfs2_layout.h"
 #include "vcsctl/fence/journal_activity.h"
 #include "test.h"
@@ -225,7 +226,7 @@ static void setup_cluster_snapshot(void)
 		.cluster = json_pack("{s:i, s:b}", "local_node", 1, "quorate", true),
 		.members = json_pack("[{s:i, s:s}]", "nodeid", 2, "node_state", "member"),
 		.groups = json_array(),
-		.journal_ids = json_object(),
+		.reports = json_array(),
 	};
 	unclean = 0;
 	beating = 0;
@@ -240,9 +241,12 @@ static void add_mount(const char *group, int nodeid, const char *phase)
 					"group_phase", phase));
 }
 
-static void set_journal_id_of_mount(const char *mount, int journal)
+static void report_journal_id(int nodeid, const char *filesystem, int journal)
 {
-	json_object_set_new(snapshot.journal_ids, mount, json_integer(journal));
+	json_array_append_new(snapshot.reports,
+			      json_pack("{s:i, s:o}", "nodeid", nodeid, "report",
+					json_sprintf("- end" DLM_JOURNAL_KEY "%d",
+						     dlm_journal_key(filesystem), journal)));
 }
 
 /* @journals: bitmap of the journals that are being written */
@@ -264,8 +268,8 @@ static void missing_node_writes_are_detected_despite_idle_peer(void **state)
 	setup_cluster_snapshot();
 	add_mount("dlm:data", 2, "stopped");
 	add_mount("dlm:data", 3, "failed");
-	set_journal_id_of_mount("data i2", 1);
-	set_journal_id_of_mount("data i3", 2);
+	report_journal_id(2, "data", 1);
+	report_journal_id(3, "data", 2);
 	assert_string_equal(watch_journals(1 << 1).active, "");
 	assert_string_equal(watch_journals(1 << 2).active, "alpha:data");
 	assert_int_equal(watch_journals(1 << 1 | 1 << 2).journal, 2);
@@ -296,7 +300,7 @@ static void writes_are_not_attributed_to_peer_on_another_filesystem(void **state
 {
 	setup_cluster_snapshot();
 	add_mount("dlm:other", 2, "running");
-	set_journal_id_of_mount("other i2", 0);
+	report_journal_id(2, "other", 0);
 	assert_string_equal(watch_journals(1 << 0).active, "alpha:data");
 }
 
@@ -346,7 +350,7 @@ static void writes_are_not_attributed_to_withdrawn_peer(void **state)
 	setup_cluster_snapshot();
 	add_mount("dlm:data", 2, "withdrawn");
 	assert_string_equal(watch_journals(1 << 1).active, "alpha:data");
-	set_journal_id_of_mount("data i2", 1);
+	report_journal_id(2, "data", 1);
 	assert_string_equal(watch_journals(1 << 1).active, "alpha:data");
 }
 

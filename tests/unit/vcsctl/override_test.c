@@ -259,24 +259,29 @@ static void override_warns_if_a_node_is_not_verified_to_be_off(void **state)
 	assert_false(override_prints(warning, "off"));
 }
 
-/* Returns true if an override warns that a lockspace at @level has no disk heartbeats. */
-static bool warns_of_missing_heartbeats(const char *level, const char *plug)
-{
-	bool warns;
+static const char *report_of_node_3;
 
-	groups = json_pack("[{s:s, s:s, s:i}]", "listener", "dlm:visible", "level", level,
-			   "nodeid", 3);
-	warns = override_prints("vcs_dlm writes no disk heartbeats", plug);
-	json_decref(groups);
-	groups = NULL;
+bool __wrap_dlm_reports_walk(void (*fn)(uint32_t nodeid, const char *report, void *arg), void *arg)
+{
+	if (report_of_node_3)
+		fn(3, report_of_node_3, arg);
+	return true;
+}
+
+static bool warns_of_missing_heartbeats(const char *report, const char *plug)
+{
+	report_of_node_3 = report;
+	bool warns = override_prints("node 3 was not running vcs-dlmd", plug);
+
+	report_of_node_3 = NULL;
 	return warns;
 }
 
-static void override_warns_vcs_dlm_lacks_disk_heartbeats(void **state)
+static void override_warns_of_a_node_without_dlmd(void **state)
 {
-	assert_true(warns_of_missing_heartbeats("fs", "broken"));
-	assert_false(warns_of_missing_heartbeats("fs", "off"));
-	assert_false(warns_of_missing_heartbeats("lock", "broken"));
+	assert_true(warns_of_missing_heartbeats("", "broken"));
+	assert_false(warns_of_missing_heartbeats("", "off"));
+	assert_false(warns_of_missing_heartbeats("- end", "broken"));
 }
 
 /*
@@ -501,7 +506,7 @@ int main(void)
 		TEST(journals_are_watched_for_longer_than_the_failure_timeout),
 		TEST(disk_access_is_required_only_for_gfs2_lockspaces),
 		TEST(override_warns_if_a_node_is_not_verified_to_be_off),
-		TEST(override_warns_vcs_dlm_lacks_disk_heartbeats),
+		TEST(override_warns_of_a_node_without_dlmd),
 		TEST(journal_watch_is_short_only_if_all_nodes_are_verified_off),
 		TEST(joining_node_ignores_disk_heartbeats_only_of_other_running_peers),
 		TEST(killed_agent_does_not_verify_power_off),

@@ -372,17 +372,12 @@ static void earlier_fence_does_not_hide_a_new_failure(void **state)
 	assert_node_state("[" WAS_FENCED "," LOGGED("member-left") "]", "[]", "offline");
 }
 
-/*
- * Both the core and vcs-dlmd set waiting_for keywords, and vcsctl prints one explanation per
- * keyword. The core's wait for a lower-level group and vcs-dlmd's wait for DLM recovery must
- * therefore use different keywords.
- */
-static void lower_level_and_dlm_recovery_have_distinct_messages(void **state)
+static void dlm_warnings_name_the_node_and_the_remedy(void **state)
 {
-	print_summary("{" MEMBER "'waiting_for': 'recovery:dlm'}");
-	assert_output_has("depends on another service");
-	print_summary("{" MEMBER "'waiting_for': 'departure:2'}");
-	assert_output_has("until node2 has finished the DLM recovery");
+	print_summary("{" MEMBER "'nodes_without_dlmd': [2], 'dlm_links': ["
+		      "{'nodeid': 2, 'link_number': 1, 'tcp_state': 'blocked'}]}");
+	assert_output_has("link 1 to node2 carries heartbeats but no locks; allow TCP port");
+	assert_output_has("vcs-dlmd is NOT running on node2");
 }
 
 int main(void)
@@ -425,7 +420,7 @@ int main(void)
 					  reset_summary),
 		cmocka_unit_test_teardown(journal_wait_message_does_not_assume_a_node_failure,
 					  reset_summary),
-		cmocka_unit_test_teardown(lower_level_and_dlm_recovery_have_distinct_messages,
+		cmocka_unit_test_teardown(dlm_warnings_name_the_node_and_the_remedy,
 					  reset_summary),
 		cmocka_unit_test(earlier_fence_does_not_hide_a_new_failure),
 	};

@@ -34,6 +34,15 @@ static void report_blocked_dlm_port(struct check *check, const char *subject,
 			     REACH_PORT, host);
 }
 
+/* The probes use link 0, whose loss is only a warning while another link carries the locks. */
+static bool locks_bypass_link_0(const struct check *check, uint32_t nodeid)
+{
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
+		if (dlm_link_is_in_state(check->cluster, nodeid, link, "up"))
+			return !dlm_link_is_in_state(check->cluster, nodeid, 0, "up");
+	return false;
+}
+
 static void report_dlm_port_reachability(struct check *check, const struct dlm_probe *probe)
 {
 	size_t nr_open = 0, i;
@@ -41,7 +50,9 @@ static void report_dlm_port_reachability(struct check *check, const struct dlm_p
 
 	for (i = 0; i < probe->nr; i++) {
 		subject = node_label_for_report(check, probe->nodeids[i]);
-		if (probe->nodes[i].reach == REACH_NONE && !probe->nodes[i].refused)
+		if (locks_bypass_link_0(check, probe->nodeids[i]))
+			continue;
+		if (!probe->nodes[i].responds)
 			report_blocked_dlm_port(check, subject, &probe->nodes[i].addr, false);
 		else if (probe->inbound[i] == INBOUND_BLOCKED)
 			report_blocked_dlm_port(check, subject, &probe->local_addr, true);
@@ -57,24 +68,22 @@ static void report_dlm_port_reachability(struct check *check, const struct dlm_p
 			     "TCP port %d is open to and from every member", REACH_PORT);
 }
 
-/* Warn if the vcs-dlmd unit was stopped, but the daemon keeps running because GFS2 is mounted. */
-static void check_dlmd_stop_is_not_pending(struct check *check)
+static void check_dlm_state(struct check *check)
 {
-	const char *name = check->conf->cluster;
-	char command[100], state[32] = "";
-	FILE *pipe;
+	const json_t *item;
+	size_t i;
 
-	snprintf(command, sizeof(command), "systemctl is-active 'vcs-dlmd@%s' 2>/dev/null", name);
-	pipe = popen(command, "re");
-	if (!pipe)
-		return;
-	/* The strstr() matches both "activating" and "deactivating". */
-	if (fgets(state, sizeof(state), pipe) && cluster_has_lockspace(check->ctl, name) &&
-	    (strstr(state, "activating") || !strcmp(state, "failed\n")))
-		check_report(check, CHECK_WARN, "GFS2",
-			     "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all filesystems are unmounted; to cancel the pending stop, run \"systemctl start vcs-dlmd@%s\"",
-			     name, name);
-	pclose(pipe);
+	json_array_foreach(json_object_get(check->cluster, "nodes_without_dlmd"), i, item)
+		check_report(check, CHECK_WARN,
+			     node_label_for_report(check, json_integer_value(item)),
+			     "vcs-dlmd is NOT running, so " DLMD_MISSING_TEXT "; " DLMD_MISSING_REMEDY
+			     " on that node", check->conf->cluster);
+	json_array_foreach(json_object_get(check->cluster, "dlm_links"), i, item)
+		if (dlm_link_is_blocked(item))
+			check_report(check, CHECK_WARN,
+				     node_label_for_report(check, vcs_json_int(item, "nodeid")),
+				     "link %d " BLOCKED_LINK_TEXT "; " BLOCKED_LINK_REMEDY,
+				     (int)vcs_json_int(item, "link_number"));
 }
 
 static void check_filesystem_disks(struct check *check)
@@ -101,10 +110,7 @@ void check_dlm(struct check *check)
 
 	if (!check->cluster)
 		return;
-	if (dlmd_is_needed_but_stopped(check->cluster))
-		check_report(check, CHECK_FAIL, "GFS2", DLMD_MISSING_TEXT "; " DLMD_MISSING_REMEDY,
-			     check->conf->cluster);
-	check_dlmd_stop_is_not_pending(check);
+	check_dlm_state(check);
 	check_filesystem_disks(check);
 	/* Skip the port test unless the DLM is loaded or built in. */
 	if (access("/sys/kernel/dlm", F_OK))

@@ -17,6 +17,8 @@
 #include <poll.h>
 #include <pthread.h>
 #include <unistd.h>
+#include "lib/dlm_group.h"
+#include "lib/dlm_state.h"
 #include "lib/clock.h"
 #include "lib/text.h"
 #include "vcsctl/probe.h"
@@ -162,26 +164,44 @@ int digest_exchange_query(struct digest_exchange *exchange)
 	return 0;
 }
 
+struct lock_links {
+	uint32_t nodeid;
+	unsigned int up;	/* to @nodeid */
+	unsigned int needed;
+};
+
+static void finish_peer(struct lock_links *links)
+{
+	if (__builtin_popcount(links->up) == 1)
+		links->needed |= links->up;
+	links->up = 0;
+}
+
+static void note_lock_link(const struct dlm_link *link, void *arg)
+{
+	struct lock_links *links = arg;
+
+	if (link->nodeid != links->nodeid)
+		finish_peer(links);
+	links->nodeid = link->nodeid;
+	links->up |= (link->state == DLM_LINK_UP) << link->number;
+}
+
 unsigned int find_needed_links(struct vcs_client *client, const char *cluster)
 {
 	struct cluster_links links = {};
-	const struct node_links *self;
-	unsigned int needed = 0;
+	struct lock_links locks = {};
+	char path[128];
 
-	if (!cluster_links_update(&links, client, cluster))
-		return 0;
-	self = cluster_links_find(&links, links.local_nodeid);
-	if (!self)
-		return 0;
-	for (const struct node_links *peer = links.nodes; peer < links.nodes + links.nr; peer++) {
-		/* The failover route to a failed peer stays in place until that peer returns. */
-		if (!peer_is_sending_heartbeats(peer))
-			continue;
-		needed |= 1U << link_used_by_dlm(self->addr, peer->addr);
+	snprintf(path, sizeof(path), "/sys/cluster/%s/listeners/" DLM_PEERS_GROUP, cluster);
+	if (!access(path, F_OK))
+		dlm_links_walk(note_lock_link, &locks);
+	finish_peer(&locks);
+	cluster_links_update(&links, client, cluster);
+	for (const struct node_links *peer = links.nodes; peer < links.nodes + links.nr; peer++)
 		for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
-			needed |= link_is_only_working_link(peer, link) << link;
-	}
-	return needed;
+			locks.needed |= link_is_only_working_link(peer, link) << link;
+	return locks.needed;
 }
 
 /* State of the thread that answers digest queries. Only that thread uses it. */

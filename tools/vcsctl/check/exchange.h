@@ -31,8 +31,8 @@ void digest_exchange_init(struct digest_exchange *exchange, struct vcs_client *c
 /* Fetch the other nodes' digests, waiting up to two seconds. Returns 0 or a negative errno. */
 int digest_exchange_query(struct digest_exchange *exchange);
 /*
- * Returns a bitmap of the links that this node cannot do without at the moment: the only working
- * link from any peer, and any link that is carrying the DLM's traffic.
+ * Returns a bitmap of the links that this node cannot do without at the moment: the only one that
+ * carries heartbeats from a peer, or locks to it.
  */
 unsigned int find_needed_links(struct vcs_client *client, const char *cluster);
 /* Start a thread that answers digest queries from other nodes. @local is this node's ID, or 0. */

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl check: whether the cluster survives the failure of one link, or of one port of a bond. */
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "lib/corosync_conf.h"
-#include "lib/file.h"
 #include "vcsctl/interface.h"
 #include "vcsctl/probe.h"
 #include "vcsctl/status/status.h"
@@ -41,34 +39,6 @@ static void check_bond_failover_time(struct check *check)
 		check_report(check, CHECK_WARN, "links", "%s", advice);
 }
 
-/*
- * To fail over, vcs-dlmd routes the DLM's packets through a gateway, which is the peer's address on
- * another link, or the router on the way to that address. An IPv6 route cannot have an IPv4
- * gateway, and a router needs routes that this host cannot inspect.
- */
-static void check_dlm_can_fail_over(struct check *check, unsigned int link,
-				    const struct link_interface *interface)
-{
-	const struct conf *conf = check->conf;
-	char routed[NODE_NAMES_SIZE] = "";
-	const struct conf_node *node;
-
-	if (check->self->family == AF_INET6 && interface->addr.family == AF_INET) {
-		check_report(check, CHECK_WARN, "links",
-			     "the DLM cannot fail over from an IPv6 link 0 to the IPv4 link %u; give link %u IPv6 addresses",
-			     link, link);
-		return;
-	}
-	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++)
-		if (node->links[link].family &&
-		    !link_subnet_contains(interface, &node->links[link]))
-			append_node_label(check, routed, node->nodeid);
-	if (*routed)
-		check_report(check, CHECK_WARN, "links",
-			     "link %u to %s crosses a router, so the DLM can fail over only if the routers forward each node's link 0 address to its link %u address. This cannot be checked; see \"Routed links\" in the manual",
-			     link, routed, link);
-}
-
 static void check_local_interfaces(struct check *check)
 {
 	struct link_interface interfaces[VCS_LINKS_MAX];
@@ -84,7 +54,6 @@ static void check_local_interfaces(struct check *check)
 				     link_addr_text(&links[link], address), link);
 		if (!found[link] || !link)
 			continue;
-		check_dlm_can_fail_over(check, link, &interfaces[link]);
 		for (unsigned int other = 0; other < link; other++)
 			if (found[other] &&
 			    interfaces_overlap(interfaces[other].name, interfaces[link].name,
@@ -109,12 +78,7 @@ static bool reply_took_another_link(const struct check *check, unsigned int link
 	       link_subnet_contains(&interface, addr) && ifindex != if_nametoindex(interface.name);
 }
 
-/*
- * Probes the peer's DLM port over @link. Returns true if the connection attempt gets no response.
- *
- * The probe uses the addresses of @link, whereas the DLM's packets carry the addresses of link 0 on
- * every link. The probe therefore misses firewall rules that match only the addresses of link 0.
- */
+/* Returns true if a connection to the peer's DLM port over @link gets no response. */
 static bool link_blocks_dlm_port(const struct check *check, unsigned int link,
 				 const struct link_addr *addr)
 {
@@ -123,44 +87,14 @@ static bool link_blocks_dlm_port(const struct check *check, unsigned int link,
 
 	if (access("/sys/kernel/dlm", F_OK))
 		return false;
-	return !tcp_probe_reachability(&from, &node, 1, DLM_PORT_PROBE_MS) &&
-	       node.reach == REACH_NONE && !node.refused;
-}
-
-/* Returns the MTU of the local interface of @link, or 0 if it is unknown. */
-static int link_mtu(const struct check *check, unsigned int link)
-{
-	struct link_interface interface;
-	char mtu[16] = "";
-
-	if (link_interface_find(&interface, &check->self->links[link]))
-		file_read_line(mtu, sizeof(mtu), "/sys/class/net/%s/mtu", interface.name);
-	return atoi(mtu);
-}
-
-/* The probes of the DLM's port follow the DLM's route, so they miss a firewall on link 0. */
-static void check_dlm_uses_link_0(struct check *check, uint32_t nodeid)
-{
-	const struct conf_node *node = conf_node(check->conf, nodeid);
-	unsigned int link;
-
-	if (!node)
-		return;
-	link = link_used_by_dlm(check->self->links, node->links);
-	if (link)
-		check_report(check, CHECK_WARN, node_label_for_report(check, nodeid),
-			     "the DLM's traffic has failed over to link %u. If link 0 has been up for over a minute, open TCP port %d on it and run \"systemctl reload vcs-dlmd@%s\"",
-			     link, REACH_PORT, check->conf->cluster);
+	return !tcp_probe_reachability(&from, &node, 1, DLM_PORT_PROBE_MS) && !node.responds;
 }
 
 /* Probe a link that delivers the heartbeats of a node, whose address on that link is @address. */
 static void check_link_carries_dlm(struct check *check, uint32_t nodeid, unsigned int link,
 				   const char *address)
 {
-	/* After a failover, old connections use the MTU of link 0, and new ones that of @link. */
-	unsigned int mtu_link = link_mtu(check, link) > link_mtu(check, 0) ? link : 0;
 	const char *name = node_label_for_report(check, nodeid);
-	int mtu = link_mtu(check, mtu_link);
 	char interface[IF_NAMESIZE];
 	struct icmp_probe ping;
 	struct link_addr addr;
@@ -168,22 +102,15 @@ static void check_link_carries_dlm(struct check *check, uint32_t nodeid, unsigne
 	if (!link_addr_parse(&addr, address))
 		return;
 	ping = icmp_probe_address(&addr, ICMP_PING_BYTES);
-	if (!ping.replied)
-		check_report(check, CHECK_WARN, name,
-			     "link %u (%s) delivers heartbeats but no ping replies, so the DLM does not use it. Allow ping on that link, and run \"vcsctl link list\" on that node",
-			     link, address);
-	else if (reply_took_another_link(check, link, &addr, ping.ifindex))
+	if (ping.replied && reply_took_another_link(check, link, &addr, ping.ifindex))
 		check_report(check, CHECK_WARN, name,
 			     "link %u (%s) replies on the wrong interface, %s, so the failure of one switch could get a node fenced. Check both nodes for swapped cables, and give each link a network of its own",
 			     link, address, if_indextoname(ping.ifindex, interface) ?: "?");
-	else if (link && mtu && !icmp_probe_address(&addr, mtu).replied)
-		check_report(check, CHECK_WARN, name,
-			     "link %u (%s) does not carry packets of %d bytes, the local MTU of link %u, so the DLM may be unable to use it; set the same MTU on all links, on every node and switch",
-			     link, address, mtu, mtu_link);
 	else if (link && !conf_node_is_witness(check->conf, nodeid) &&
+		 !dlm_link_is_in_state(check->cluster, nodeid, link, "blocked") &&
 		 link_blocks_dlm_port(check, link, &addr))
 		check_report(check, CHECK_WARN, name,
-			     "link %u (%s) drops packets to TCP port %d, so the DLM may be unable to use it; open that port in the firewalls of the link",
+			     "link %u (%s) drops packets to TCP port %d, so it cannot carry locks; open that port in the firewalls of the link",
 			     link, address, REACH_PORT);
 }
 
@@ -222,8 +149,6 @@ static void check_links_from_node(struct check *check, const json_t *node)
 			     "shares only one link with this node; add the missing addresses with \"vcsctl link add\"");
 	else if (nr_up && !nr_faulty)
 		check_report(check, CHECK_OK, name, "%u links are up", nr_up);
-	if (nr_up || nr_faulty)
-		check_dlm_uses_link_0(check, nodeid);
 }
 
 /*

@@ -52,6 +52,19 @@ static void check_module_without_package(struct check *check, const char *name, 
 			     FIXED_MODULES_REMEDY);
 }
 
+static void check_manager_loads(struct check *check)
+{
+	const char *dlm = patched_loaded_version("dlm"), *error;
+
+	if (!dlm || !module_version_has_fixes(dlm) || patched_loaded_version("vcs_dlm") || geteuid())
+		return;
+	error = module_try_load("vcs_dlm");
+	if (error)
+		check_report(check, CHECK_FAIL, "DLM",
+			     "vcs_dlm does not load, so this node cannot mount GFS2: %s; reinstall "
+			     FIXED_MODULES_PACKAGE, error);
+}
+
 void check_patched_modules(struct check *check)
 {
 	struct utsname running;
@@ -60,6 +73,7 @@ void check_patched_modules(struct check *check)
 	if (!patched_package_is_installed()) {
 		check_module_without_package(check, "dlm", "DLM");
 		check_module_without_package(check, "gfs2", "GFS2");
+		check_manager_loads(check);
 		return;
 	}
 	if (glob(MODULES_DIR "*/kernel", 0, NULL, &kernels))
@@ -81,6 +95,7 @@ void check_patched_modules(struct check *check)
 		if (!strcmp(release, running.release)) {
 			check_loaded_module(check, "dlm", "DLM", release);
 			check_loaded_module(check, "gfs2", "GFS2", release);
+			check_manager_loads(check);
 		}
 	}
 	globfree(&kernels);

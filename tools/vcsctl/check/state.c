@@ -209,9 +209,10 @@ static bool check_stalled_listeners(struct check *check)
 		age_ms = vcs_json_int(listener, "since_ms");
 		/*
 		 * Report a fault such as "tcp:2" (no TCP connection to node 2) without delay,
-		 * because vcs-dlmd has already filtered out brief faults.
+		 * because brief faults have already been filtered out.
 		 */
 		if (!*cause || wait_cause_is_reported_elsewhere(cause) ||
+		    stall_is_overruled(listeners, listener) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
 			continue;
 		check_report(check, CHECK_FAIL, vcs_json_str(listener, "listener"),
@@ -300,6 +301,7 @@ void load_and_check_cluster_state(struct check *check)
 		json_decref(cluster);
 		return;
 	}
+	cluster_add_dlm_state(cluster);
 	check->cluster = cluster;
 	fences = vcsctl_incomplete_fences(check->ctl, check->conf->cluster, 0);
 	log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, check->conf->cluster);

@@ -21,7 +21,7 @@
 #include <unistd.h>
 #include "lib/disk_heartbeat.h"
 #include "lib/dlm_group.h"
-#include "lib/dlmd_socket.h"
+#include "lib/dlm_state.h"
 #include "lib/file.h"
 #include "lib/gfs2_layout.h"
 #include "lib/gfs2_mounts.h"
@@ -32,30 +32,34 @@
  * Journal ownership
  *
  * Writes to the journals of live peers are expected, so those journals must be identified. The
- * kernel knows which nodes have a filesystem mounted, and vcs-dlmd knows their journal IDs.
+ * kernel knows which nodes have a filesystem mounted, and vcs-dlmd reports their journal IDs.
  * Comparing the number of active journals with the number of live peers would not work: the numbers
  * also match if a live peer writes nothing while a missing node is writing.
  */
 
-#define KEY_MAX	128
-
-json_t *journal_ids_query(void)
+static void add_report(uint32_t nodeid, const char *report, void *reports)
 {
-	char line[256], filesystem[65], incarnation[17], key[KEY_MAX];
-	FILE *reply = dlmd_socket_open();
-	json_t *ids = json_object();
-	int journal;
+	json_array_append_new(reports, json_pack("{s:I, s:s}", "nodeid", (json_int_t)nodeid,
+						 "report", report));
+}
 
-	if (!reply)
-		return ids;
-	/* Ignore an incomplete last line: a truncated reply may end in the middle of a number. */
-	while (fgets(line, sizeof(line), reply) && strchr(line, '\n') &&
-	       sscanf(line, "journal %64s %16s %d", filesystem, incarnation, &journal) == 3) {
-		snprintf(key, sizeof(key), "%s %s", filesystem, incarnation);
-		json_object_set_new(ids, key, json_integer(journal));
-	}
-	fclose(reply);
-	return ids;
+json_t *dlmd_reports_query(void)
+{
+	json_t *reports = json_array();
+
+	dlm_reports_walk(add_report, reports);
+	return reports;
+}
+
+static const char *snapshot_find_report(const struct cluster_snapshot *snapshot, int64_t nodeid)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(snapshot->reports, i, row)
+		if (vcs_json_int(row, "nodeid") == nodeid)
+			return vcs_json_str(row, "report");
+	return NULL;
 }
 
 static bool node_is_local(const struct cluster_snapshot *snapshot, int64_t nodeid)
@@ -88,20 +92,15 @@ static bool member_is_in_group_phase(const json_t *member, const char *phase)
 }
 
 /* Add the journal of @member to @peers. Returns false if its journal ID is unknown. */
-static bool peers_add_journal(struct journal_peers *peers, const json_t *ids, const json_t *member)
+static bool peers_add_journal(struct journal_peers *peers, const struct cluster_snapshot *snapshot,
+			      const json_t *member)
 {
-	char key[KEY_MAX];
-	const json_t *id;
-	uint64_t journal;
+	const char *report = snapshot_find_report(snapshot, vcs_json_int(member, "nodeid"));
+	int journal;
 
-	snprintf(key, sizeof(key), "%s %s", member_lockspace_name(member),
-		 vcs_json_str(member, "incarnation"));
-	id = json_object_get(ids, key);
-	if (!id)
+	if (!report || !dlm_report_find_journal(report, member_lockspace_name(member), &journal))
 		return false;
-	/* A spectator mount has journal ID -1, which fails the range check below. */
-	journal = json_integer_value(id);
-	if (journal < sizeof(peers->journals) * CHAR_BIT)
+	if (journal >= 0 && journal < LAYOUT_JOURNALS_MAX)
 		peers->journals |= 1ull << journal;
 	return true;
 }
@@ -128,7 +127,7 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 			used_by_missing_node = true;
 		} else if (!member_is_in_group_phase(member, "joining") &&
 			   !member_is_in_group_phase(member, "withdrawn") &&
-			   !peers_add_journal(&peers, snapshot->journal_ids, member)) {
+			   !peers_add_journal(&peers, snapshot, member)) {
 			peers.unidentified_node = peers.unidentified_node ?: nodeid;
 			unidentified++;
 		}

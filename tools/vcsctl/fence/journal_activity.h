@@ -12,8 +12,8 @@
 struct cluster_snapshot {
 	/* The kernel's replies to VCS_CMD_GET_CLUSTER, _GET_NODE and _GET_GROUP. */
 	json_t *cluster, *members, *groups;
-	/* The result of journal_ids_query(). */
-	json_t *journal_ids;
+	/* The result of dlmd_reports_query(). */
+	json_t *reports;
 	/*
 	 * An array of the IDs of peers that are known to be running although they are not in
 	 * @members, or NULL. Their disk heartbeats are expected.
@@ -36,11 +36,8 @@ struct journal_peers {
 	unsigned int tolerated;
 };
 
-/*
- * Query the local vcs-dlmd for the journal IDs of the filesystems that are mounted here. Returns
- * { "FILESYSTEM INCARNATION": ID }, which is empty if the daemon does not reply.
- */
-json_t *journal_ids_query(void);
+/* Returns the latest report of vcs-dlmd on each node that has a lockspace. */
+json_t *dlmd_reports_query(void);
 
 /* Returns true if @nodeid is a remote member that is not suspect. */
 bool snapshot_node_is_live_peer(const struct cluster_snapshot *snapshot, int64_t nodeid);

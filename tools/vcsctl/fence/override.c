@@ -23,7 +23,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 #include "lib/declared_off.h"
-#include "lib/dlm_group.h"
 #include "lib/fence_run.h"
 #include "lib/packet.h"
 #include "vcsctl/node_name.h"
@@ -155,7 +154,7 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 	override->snapshot.cluster = vcsctl_get_cluster(ctl, conf->cluster, &e);
 	override->snapshot.members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, conf->cluster, &e);
 	override->snapshot.groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, conf->cluster, &e);
-	override->snapshot.journal_ids = journal_ids_query();
+	override->snapshot.reports = dlmd_reports_query();
 	nodelist_get(ctl, conf->cluster, &nodelist);
 	override->self = vcs_json_int(override->snapshot.cluster, "local_node") ?: nodelist.self;
 	override->tie_breaker = vcs_json_int(override->snapshot.cluster, "tie_breaker") ?:
@@ -515,7 +514,7 @@ static int check_no_unknown_gfs2_writer(const struct override *override,
 				   activity->active, remedy);
 	if (activity->possible_owner)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: journal %u of GFS2 filesystem %s is being written, and vcsctl cannot tell whether the writer is a live member. Run this command on %s, which has the filesystem mounted, or stop all writers on the live members",
+				   "refused: journal %u of GFS2 filesystem %s is being written, and vcsctl cannot tell whether the writer is a live member. Run this command on %s, which has the filesystem mounted, and make sure that vcs-dlmd runs there; or stop all writers on the live members",
 				   activity->journal, activity->active,
 				   override_get_node_label(override, activity->possible_owner));
 	return vcsctl_fail(VCSCTL_ERROR,
@@ -632,22 +631,6 @@ static int check_no_journal_activity(const struct override *override, unsigned i
 }
 
 /*
- * Returns true if any node uses vcs_dlm. Such a node is recognized by its lockspace groups, which
- * have the level "fs". No groups are listed until this node has joined, so also return true if
- * vcs_dlm is loaded on this host.
- */
-static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
-{
-	const json_t *member;
-	size_t i;
-
-	json_array_foreach(snapshot->groups, i, member)
-		if (member_lockspace_name(member) && !strcmp(vcs_json_str(member, "level"), "fs"))
-			return true;
-	return vcs_dlm_is_loaded();
-}
-
-/*
  * Watch the journals for a whole GFS2 commit interval, even if they are all clean. A writer's
  * journal stays clean until its first commit, and overwriting a file with fdatasync() does not
  * force a commit.
@@ -659,10 +642,17 @@ static int watch_journals_for_one_commit_interval(const struct override *overrid
 {
 	int timeout_s = vcs_json_int(override->snapshot.cluster, "failure_timeout_ms") / 1000;
 	int seconds = MAX(JOURNAL_WATCH_LONG_S, timeout_s + JOURNAL_WATCH_HEARTBEAT_S);
+	const json_t *row;
+	size_t i;
 
-	if (cluster_uses_vcs_dlm(&override->snapshot))
-		fprintf(stderr,
-			"warning: cannot check whether an idle node still has GFS2 mounted, because vcs_dlm writes no disk heartbeats; interrupt this command unless you know that the nodes are off\n");
+	json_array_foreach(override->snapshot.reports, i, row)
+		if (vcs_json_int(row, "nodeid") && !*vcs_json_str(row, "report") &&
+		    vcs_json_int(row, "nodeid") !=
+		    vcs_json_int(override->snapshot.cluster, "local_node") &&
+		    !snapshot_node_is_live_peer(&override->snapshot, vcs_json_int(row, "nodeid")))
+			fprintf(stderr,
+				"warning: node %d was not running vcs-dlmd, so it writes no disk heartbeats, and goes unnoticed while it is idle; interrupt this command unless you know that it is off\n",
+				(int)vcs_json_int(row, "nodeid"));
 	fprintf(stderr,
 		"no fence device reports \"off\": watching the GFS2 journals for %d s to detect writes ...\n",
 		seconds);
@@ -774,7 +764,7 @@ int override_verify_and_fence(struct vcsctl *ctl, const char *cluster, const uin
 	while (nr--)
 		target_free(override.targets[nr]);
 	json_decref(override.snapshot.running_peers);
-	json_decref(override.snapshot.journal_ids);
+	json_decref(override.snapshot.reports);
 	json_decref(override.snapshot.groups);
 	json_decref(override.snapshot.members);
 	json_decref(override.snapshot.cluster);

@@ -34,11 +34,6 @@ struct held_mounts {
 	size_t nr;
 };
 
-static bool starts_with(const char *text, const char *prefix)
-{
-	return !strncmp(text, prefix, strlen(prefix));
-}
-
 static bool mount_is_of_device(const struct gfs2_mount *mount, void *dev)
 {
 	return mount->dev == *(dev_t *)dev;

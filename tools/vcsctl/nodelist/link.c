@@ -227,7 +227,7 @@ static int check_no_node_needs_link(struct change *change, unsigned int link)
 					   change->conf.cluster);
 		if (peer->needed_links & 1U << link)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "refused: %s needs link %u for heartbeats or lock traffic, so removing the link could cause a node to be fenced; run \"vcsctl check\" on that node. Lock traffic returns to link 0 one minute after the last fault",
+					   "refused: %s needs link %u for heartbeats or lock traffic, so removing the link could cause a node to be fenced; run \"vcsctl check\" on that node",
 					   get_node_label(change, peer->nodeid), link);
 	}
 	return VCSCTL_OK;
@@ -288,7 +288,7 @@ const struct vcsctl_cmd cmd_link_remove = {
 	.summary = "remove a redundant link from a running cluster",
 	.options =
 "LINK is 1, 2 or 3. The command fails if the link is the only working link between\n"
-"two nodes, or if it is carrying the DLM's traffic.\n"
+"two nodes, or the only one that carries their locks.\n"
 "\n",
 	.run = link_remove_main,
 };

@@ -3,12 +3,11 @@
  * The cluster filesystems of this node, for "vcsctl status". A filesystem may be stalled, so this
  * code never accesses the filesystems. It reads only the listeners, sysfs and the mount table.
  */
-#include <errno.h>
 #include <glob.h>
 #include <stdio.h>
 #include <unistd.h>
 #include "lib/dlm_group.h"
-#include "lib/dlmd_socket.h"
+#include "lib/dlm_state.h"
 #include "lib/file.h"
 #include "lib/gfs2_mounts.h"
 #include "lib/patch_level.h"
@@ -140,28 +139,59 @@ const char *format_rejoin_advice(const char *cluster, char text[STALL_TEXT_MAX])
 	return text;
 }
 
-/*
- * Returns true if vcs-dlmd is known to be stopped, because no process is listening on its socket.
- * Any other failure to connect, such as a lack of permission, gives false.
- */
-static bool dlmd_is_stopped(void)
+static void append_dlm_link(const struct dlm_link *link, void *links)
 {
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	bool stopped;
+	static const char *const states[] = {
+		[DLM_LINK_UP] = "up", [DLM_LINK_DOWN] = "down", [DLM_LINK_BLOCKED] = "blocked",
+	};
 
-	if (fd < 0)
-		return false;
-	stopped = connect(fd, (const struct sockaddr *)&dlmd_socket_address,
-			  sizeof(dlmd_socket_address)) &&
-		  (errno == ENOENT || errno == ECONNREFUSED);
-	close(fd);
-	return stopped;
+	json_array_append_new(links, json_pack("{s:I, s:i, s:s}", "nodeid", (json_int_t)link->nodeid,
+					       "link_number", link->number,
+					       "tcp_state", states[link->state]));
 }
 
-bool dlmd_is_needed_but_stopped(const json_t *cluster)
+static void note_report(uint32_t nodeid, const char *report, void *nodes)
 {
-	return cluster_in_state(cluster, "member") && fstab_has_clustered_gfs2() &&
-	       !vcs_dlm_is_loaded() && dlmd_is_stopped();
+	if (!*report)
+		json_array_append_new(nodes, json_integer(nodeid));
+}
+
+void cluster_add_dlm_state(json_t *cluster)
+{
+	json_t *links = json_array(), *silent = json_array(), *missing = json_array(), *id;
+	json_int_t local = vcs_json_int(cluster, "local_node");
+	char path[128];
+	size_t i;
+
+	snprintf(path, sizeof(path), "/sys/cluster/%s/listeners/" DLM_PEERS_GROUP,
+		 vcs_json_str(cluster, "cluster"));
+	bool has_lockspace = !access(path, F_OK);
+
+	if (has_lockspace)
+		dlm_links_walk(append_dlm_link, links);
+	if (cluster_in_state(cluster, "member") && (has_lockspace || fstab_has_clustered_gfs2()) &&
+	    !dlm_reports_walk(note_report, silent))
+		note_report(0, "", silent);
+	json_array_foreach(silent, i, id)
+		if (json_integer_value(id) != local && (has_lockspace || !json_integer_value(id)))
+			json_array_append_new(missing,
+					      json_integer(json_integer_value(id) ?: local));
+	json_decref(silent);
+	json_object_set_new(cluster, "dlm_links", links);
+	json_object_set_new(cluster, "nodes_without_dlmd", missing);
+}
+
+bool dlm_link_is_in_state(const json_t *cluster, uint32_t nodeid, unsigned int number,
+			  const char *state)
+{
+	const json_t *link;
+	size_t i;
+
+	json_array_foreach(json_object_get(cluster, "dlm_links"), i, link)
+		if (vcs_json_int(link, "nodeid") == nodeid &&
+		    vcs_json_int(link, "link_number") == number)
+			return !strcmp(vcs_json_str(link, "tcp_state"), state);
+	return false;
 }
 
 json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners)

@@ -38,7 +38,8 @@ static void links_print(const json_t *links)
 		snprintf(number, sizeof(number), "%" PRId64, vcs_json_int(link, "link_number"));
 		table_add_row(table, (const char *[]) {
 			nodeid, *name ? name : "-", number, vcs_json_str(link, "address"),
-			vcs_json_true(link, "local") ? "this node" : state,
+			vcs_json_true(link, "local") ? "this node" :
+			dlm_link_is_blocked(link) ? "blocked" : state,
 		});
 	}
 	table_print(table, stdout);
@@ -47,10 +48,11 @@ static void links_print(const json_t *links)
 
 static int link_list_main(struct vcsctl *ctl, int argc, char **argv)
 {
-	json_t *cluster, *nodes, *links;
+	json_t *cluster, *nodes, *links, *link;
 	struct nodelist nodelist;
 	struct vcs_error e;
 	const char *name;
+	size_t i;
 	int err;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
@@ -72,6 +74,11 @@ static int link_list_main(struct vcsctl *ctl, int argc, char **argv)
 		return vcsctl_fail_error(&e);
 	nodes = nodes_collect(ctl, cluster, NULL, NULL);
 	links = links_collect(nodes);
+	cluster_add_dlm_state(cluster);
+	json_array_foreach(links, i, link)
+		if (dlm_link_is_in_state(cluster, vcs_json_int(link, "nodeid"),
+					 vcs_json_int(link, "link_number"), "blocked"))
+			json_object_set_new(link, "tcp_state", json_string("blocked"));
 	if (ctl->json)
 		vcsctl_print_json(links);
 	else
@@ -89,7 +96,8 @@ const struct vcsctl_cmd cmd_link_list = {
 	.options =
 "The state describes the packets that arrive at this node. A link is up, unstable\n"
 "(it has recently lost packets) or down. If no link of a node delivers packets,\n"
-"or this node lacks the link, the state is unknown.\n"
+"or this node lacks the link, the state is unknown. A blocked link carries\n"
+"heartbeats, but not the DLM's TCP connection.\n"
 "\n",
 	.run = link_list_main,
 };

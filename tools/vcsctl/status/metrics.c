@@ -16,11 +16,13 @@
 #include "lib/fence_conf.h"
 #include "status.h"
 
+#define DLM_LINKS	0
+
 /* A gauge with one sample for each object in a kernel dump. */
 struct metric {
 	const char *name;
 	const char *help;
-	enum vcs_cmd dump_cmd;
+	enum vcs_cmd dump_cmd;		/* or DLM_LINKS */
 	double (*value)(const json_t *object);	/* returns a negative value to omit the sample */
 	const char *labels[3];		/* JSON keys to export as labels, besides "cluster" */
 };
@@ -83,6 +85,18 @@ static double metric_link_up(const json_t *link)
 	return link_is_in_state(link, "unknown") ? -1 : link_is_in_state(link, "up");
 }
 
+static double metric_link_blocked(const json_t *link)
+{
+	return dlm_link_is_blocked(link);
+}
+
+static double metric_nodes_without_dlmd(const json_t *cluster)
+{
+	const json_t *nodes = json_object_get(cluster, "nodes_without_dlmd");
+
+	return metric_value_if_member(cluster, json_array_size(nodes));
+}
+
 static double metric_waiting_seconds(const json_t *listener)
 {
 	return *vcs_json_str(listener, "waiting_for") ?
@@ -118,6 +132,10 @@ static const struct metric metrics[] = {
 	  VCS_CMD_GET_NODE, metric_node_suspect, { "nodeid" } },
 	{ "vcs_link_up", "Whether packets from the node arrive on this link without loss.",
 	  VCS_CMD_GET_NODELIST, metric_link_up, { "nodeid", "link_number" } },
+	{ "vcs_link_blocked", "Whether this link to the node carries heartbeats but no locks.",
+	  DLM_LINKS, metric_link_blocked, { "nodeid", "link_number" } },
+	{ "vcs_nodes_without_dlmd", "Number of nodes that need vcs-dlmd, but do not run it.",
+	  VCS_CMD_GET_CLUSTER, metric_nodes_without_dlmd, { NULL } },
 	{ "vcs_waiting_seconds", "Time that a service (listener) has been blocked.",
 	  VCS_CMD_GET_LISTENER, metric_waiting_seconds, { "listener", "waiting_for" } },
 	{ "vcs_fence_pending_seconds", "Time that a failed node has been awaiting fencing.",
@@ -171,6 +189,8 @@ static json_t *collect_metric_sources(struct vcsctl *ctl, const struct metric *m
 	json_t *nodes, *links;
 	struct vcs_error e;
 
+	if (metric->dump_cmd == DLM_LINKS)
+		return json_incref(json_object_get(cluster, "dlm_links"));
 	if (metric->dump_cmd != VCS_CMD_GET_NODELIST)
 		return vcsctl_try_dump(ctl, metric->dump_cmd, vcs_json_str(cluster, "cluster"), &e);
 	nodes = nodes_collect(ctl, cluster, NULL, NULL);
@@ -240,8 +260,10 @@ static void metrics_print(struct vcsctl *ctl, FILE *out)
 	/* The dump fails if the module is not loaded. Treat that as no joined clusters. */
 	if (!clusters)
 		clusters = json_array();
-	json_array_foreach(clusters, i, cluster)
+	json_array_foreach(clusters, i, cluster) {
 		cluster_add_unfixed_modules(cluster);
+		cluster_add_dlm_state(cluster);
+	}
 	add_configured_clusters(clusters);
 	for (i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
 		print_metric(out, ctl, &metrics[i], clusters);

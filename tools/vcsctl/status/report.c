@@ -145,6 +145,7 @@ static const struct {
 	{ "status", "\"$VCSCTL\" status -v" },
 	{ "nodes", FOR_EACH_CLUSTER("node list -v") },
 	{ "listeners", FOR_EACH_CLUSTER("listener list") },
+	{ "DLM", "grep -s . /proc/fs/vcs_dlm/peers /proc/fs/vcs_dlm/reports" },
 	{ "fences", FOR_EACH_CLUSTER("fence list -a") },
 	{ "cluster log", FOR_EACH_CLUSTER("log") },
 	{ "network",

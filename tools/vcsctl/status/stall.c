@@ -3,24 +3,13 @@
  * Diagnosing stalls. A "cause" names what a node is waiting for. It is a keyword, optionally
  * followed by a colon and a node ID or name, such as "fence:2". The manual lists the causes.
  */
-#include <errno.h>
-#include <fnmatch.h>
-#include <glob.h>
-#include <inttypes.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 #include "lib/dlm_group.h"
-#include "lib/dlmd_socket.h"
-#include "lib/file.h"
-#include "lib/patch_level.h"
 #include "vcsctl/node_name.h"
 #include "status.h"
-
-#define DLM_CONFIG	"/sys/kernel/config/dlm/cluster"
 
 #define ASK_NODE	"run \"vcsctl status\" on {node}"
 #define ASK_LISTENERS	"\"vcsctl listener list\" shows which service is affected"
@@ -56,31 +45,6 @@ static const struct explanation {
 	{ "disk:", "{node} gets no response from the shared disk",
 	  "restore the storage paths of {node}, or run \"vcsctl fence node {arg}\" on another node",
 	  true },
-	{ "daemon:",
-	  "vcs-dlmd on {node} is hung or has exited; the node reboots if the daemon does not recover",
-	  "run \"systemctl status 'vcs-dlmd@*'\" on {node}", true },
-	{ "deadlock:",
-	  "{node} cannot replay a journal, because fsfreeze has deadlocked GFS2 on that node",
-	  "wait: {node} will be fenced automatically. If the cluster needs that node for quorum, the fence is postponed until you start the offline nodes",
-	  true },
-	{ "dlm-deadlock:",
-	  "the DLM on {node} has a deadlock on a file's lock, so every access to that file hangs",
-	  "run \"vcsctl fence node {arg}\" on another node; to prevent this, install "
-	  FIXED_MODULES_PACKAGE " on all nodes",
-	  true },
-	{ "replay:", "recovery cannot continue until {node} has replayed a failed node's journal",
-	  "wait; if this persists, check the storage paths of {node}", true },
-	{ "no-replay:",
-	  "vcs-dlmd on {node} cannot replay a failed node's journal, and leaving the replay to GFS2 could skip that journal",
-	  "fix the error that vcs-dlmd logs on {node}; the daemon keeps retrying. If you cannot fix it, run \"vcsctl fence node\" for every node that has the filesystem mounted, except one with a read-write mount. If recovery is still waiting, fence that node too, so that the next mount replays the journal",
-	  true },
-	{ "departure:",
-	  "this node cannot mount until {node} has finished the DLM recovery that followed this node's last failure or unmount",
-	  ASK_NODE, false },
-	{ "unmount:",
-	  "the DLM on {node} is closing its connections after the last unmount; that unmount and any new mount wait for the other nodes to respond",
-	  "run \"vcsctl status\" on a node that has the filesystem mounted. If that node is not waiting, check the firewall for TCP port 21064. Linux 6.1 gives up after 3 minutes for each node",
-	  false },
 	{ "journals",
 	  "GFS2 is checking its journals after a node joined, left or failed, and will replay them if needed",
 	  "wait. If all remaining nodes have GFS2 mounted read-only, reboot them, because a read-only mount cannot replay a journal",
@@ -135,130 +99,42 @@ bool stall_cause_is_fault(const char *cause)
 }
 
 /*
- * Returns true if the DLM is still releasing a lockspace. Such a lockspace has an ID in sysfs, but
- * its members have been removed from configfs.
- *
- * vcs-dlmd has left all groups by then, so the daemon cannot report this wait itself.
+ * The kernel reports only the first waiting listener, which may itself be blocked by another
+ * listener's fault. And vcs_dlm names its idlest peer, whereas vcs-dlmd has compared all nodes.
  */
-static bool dlm_has_memberless_lockspace(const char *cluster)
-{
-	char text[VCS_NAME_MAX + 2], members[128];
-	bool releasing = false;
-	glob_t dirs;
-
-	if (!file_read_line(text, sizeof(text), DLM_CONFIG "/cluster_name") ||
-	    strcmp(text, cluster) || glob("/sys/kernel/dlm/*", GLOB_NOSORT, NULL, &dirs))
-		return false;
-	for (size_t i = 0; i < dirs.gl_pathc; i++) {
-		const char *dir = dirs.gl_pathv[i];
-
-		snprintf(members, sizeof(members), DLM_CONFIG "/spaces%s", strrchr(dir, '/'));
-		releasing |= file_read_line(text, sizeof(text), "%s/id", dir) &&
-			     strcmp(text, "0") && access(members, F_OK);
-	}
-	globfree(&dirs);
-	return releasing;
-}
-
-static bool cluster_has_listener(struct vcsctl *ctl, const char *cluster, const char *pattern)
-{
-	struct vcs_error e;
-	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
-	bool found = false;
-	size_t i;
-
-	json_array_foreach(listeners, i, listener)
-		found |= !fnmatch(pattern, vcs_json_str(listener, "listener"), 0);
-	json_decref(listeners);
-	return found;
-}
-
-bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster)
-{
-	return cluster_has_listener(ctl, cluster, DLM_GROUP_PREFIX "*");
-}
-
-static bool dlm_is_releasing_lockspace(struct vcsctl *ctl, const char *cluster)
-{
-	if (!vcs_dlm_is_loaded())
-		return dlm_has_memberless_lockspace(cluster);
-	/*
-	 * vcs_dlm keeps its observer registered until the DLM has released the last lockspace, so
-	 * an observer without a lockspace listener indicates a release in progress. The same state
-	 * also occurs briefly during the first mount.
-	 */
-	return !cluster_has_lockspace(ctl, cluster) &&
-	       cluster_has_listener(ctl, cluster, "vcs_dlm");
-}
-
-/* Returns true if vcs-dlmd's socket thread, which also handles POSIX locks, is not responding. */
-static bool dlmd_is_hung(void)
-{
-	struct pollfd reply = {
-		.fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
-		.events = POLLIN,
-	};
-	bool hung;
-
-	if (reply.fd < 0)
-		return false;
-	/* EAGAIN means that the backlog is full of connections that the daemon has not accepted. */
-	if (connect(reply.fd, (const struct sockaddr *)&dlmd_socket_address,
-		    sizeof(dlmd_socket_address)))
-		hung = errno == EAGAIN;
-	else
-		hung = !poll(&reply, 1, DLMD_REPLY_TIMEOUT_MS);
-	close(reply.fd);
-	return hung;
-}
-
-static void set_wait_cause_from_local_dlm(struct vcsctl *ctl, json_t *cluster)
-{
-	const char *name = vcs_json_str(cluster, "cluster"), *keyword;
-
-	if (*vcs_json_str(cluster, "waiting_for") ||
-	    strcmp(vcs_json_str(cluster, "state"), "member"))
-		return;
-	if (cluster_has_lockspace(ctl, name) && dlmd_is_hung())
-		keyword = "daemon";
-	else if (dlm_is_releasing_lockspace(ctl, name))
-		keyword = "unmount";
-	else
-		return;
-	json_object_set_new(cluster, "waiting_for",
-			    json_sprintf("%s:%" PRId64, keyword,
-					 vcs_json_int(cluster, "local_node")));
-}
-
-/*
- * If @cluster is waiting for a recovery and any listener reports a fault or a pending fence, copy
- * that listener's "waiting_for" to @cluster. The kernel reports only the first waiting listener,
- * which may itself be blocked by another listener's fault.
- */
-static void set_wait_cause_from_listeners(struct vcsctl *ctl, json_t *cluster)
+void stall_refine_wait_cause(struct vcsctl *ctl, json_t *cluster)
 {
 	const char *cause = vcs_json_str(cluster, "waiting_for");
 	json_t *listeners, *listener;
 	struct vcs_error e;
 	size_t i;
 
-	if (strcmp(cause, "journals") && strcmp(cause, "recovery") && strncmp(cause, "start", 5))
+	if (strcmp(cause, "journals") && !starts_with(cause, "recovery") &&
+	    !starts_with(cause, "start") && !starts_with(cause, "tcp:"))
 		return;
 	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER,
 				    vcs_json_str(cluster, "cluster"), &e);
 	json_array_foreach(listeners, i, listener) {
 		cause = vcs_json_str(listener, "waiting_for");
-		if (stall_cause_is_fault(cause) || !strncmp(cause, "fence:", strlen("fence:")))
+		if ((stall_cause_is_fault(cause) || starts_with(cause, "fence:")) &&
+		    !stall_is_overruled(listeners, listener))
 			json_object_set(cluster, "waiting_for",
 					json_object_get(listener, "waiting_for"));
 	}
 	json_decref(listeners);
 }
 
-void stall_refine_wait_cause(struct vcsctl *ctl, json_t *cluster)
+bool stall_is_overruled(const json_t *listeners, const json_t *listener)
 {
-	set_wait_cause_from_listeners(ctl, cluster);
-	set_wait_cause_from_local_dlm(ctl, cluster);
+	const json_t *other;
+	size_t i;
+
+	json_array_foreach(listeners, i, other)
+		if (other != listener &&
+		    !strcmp(vcs_json_str(other, "listener"), DLM_HEALTH_GROUP) &&
+		    starts_with(vcs_json_str(other, "waiting_for"), "tcp:"))
+			return starts_with(vcs_json_str(listener, "waiting_for"), "tcp:");
+	return false;
 }
 
 /* Returns the time since the node became suspect, or -1 if the cluster log has no such entry. */

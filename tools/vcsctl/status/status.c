@@ -186,10 +186,10 @@ static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool v
 				    json_integer(count_present_votes(s.nodes)));
 	json_object_set_new(cluster, "filesystems", filesystems_collect(ctl, cluster, listeners));
 	cluster_add_unfixed_modules(cluster);
+	cluster_add_dlm_state(cluster);
 	if (!ctl->json) {
 		s.waited_ms = stall_age_ms(ctl, cluster);
 		s.fence_daemon = fence_daemon_state();
-		s.dlmd_missing = dlmd_is_needed_but_stopped(cluster);
 		summary_collect_guests(&s, listeners);
 		if (cluster_may_wait_for_missing_node(&s)) {
 			nodes_ping_missing(s.nodes);

@@ -97,17 +97,25 @@ void cluster_add_unfixed_modules(json_t *cluster);
 
 bool fence_daemon_is_running(void);
 
-#define DLMD_MISSING_TEXT \
-	"vcs-dlmd is NOT running, so the GFS2 filesystems in /etc/fstab cannot be mounted"
-#define DLMD_MISSING_REMEDY \
-	"if this node has only just joined, wait for the service to start; otherwise run " \
-	"\"systemctl enable --now vcs-dlmd@%s\""
-
 /*
- * Whether vcs-dlmd is needed but not running. The daemon is needed if this node is a member of
- * @cluster, /etc/fstab lists clustered GFS2, and vcs_dlm is not loaded.
+ * Add to @cluster "dlm_links", the DLM's connections to each peer, and "nodes_without_dlmd". A node
+ * needs vcs-dlmd while it has a lockspace, and this node also if /etc/fstab lists GFS2.
  */
-bool dlmd_is_needed_but_stopped(const json_t *cluster);
+void cluster_add_dlm_state(json_t *cluster);
+/* Whether the DLM's connection on a link has @state, which is "up", "down" or "blocked". */
+bool dlm_link_is_in_state(const json_t *cluster, uint32_t nodeid, unsigned int number,
+			  const char *state);
+
+static inline bool dlm_link_is_blocked(const json_t *link)
+{
+	return !strcmp(vcs_json_str(link, "tcp_state"), "blocked");
+}
+
+#define DLMD_MISSING_TEXT \
+	"stalls are not diagnosed, and no disk heartbeats protect against a wrong manual override"
+#define DLMD_MISSING_REMEDY	"run \"systemctl restart vcs-dlmd@%s\""
+#define BLOCKED_LINK_TEXT	"carries heartbeats but no locks"
+#define BLOCKED_LINK_REMEDY	"allow TCP port 21064 on that link in the firewalls of both nodes"
 
 /*
  * Write "was refused AGE ago" and @cause to @text. The message uses the past tense because the log
@@ -134,16 +142,12 @@ void walk_unfence_states(struct vcsctl *ctl, const json_t *cluster, unfence_meth
 
 #define STALL_TEXT_MAX	600
 
-/* Whether this node has a DLM lockspace in @cluster. */
-bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster);
-/* Whether @cause is a fault that vcs-dlmd reports, such as "tcp:2", rather than a normal wait. */
+/* Whether @cause is a fault, such as "tcp:2", rather than a normal wait. */
 bool stall_cause_is_fault(const char *cause);
-/*
- * Set "waiting_for" in @cluster to the most specific cause. If the kernel reports a wait, look for
- * a fault that blocks the recovery. Otherwise, look for a local cause that the kernel cannot see.
- * May block for two seconds.
- */
+/* Set "waiting_for" in @cluster to the fault that blocks a recovery, if there is one. */
 void stall_refine_wait_cause(struct vcsctl *ctl, json_t *cluster);
+/* Whether vcs-dlmd has found the true culprit of the "tcp:N" that @listener waits for. */
+bool stall_is_overruled(const json_t *listeners, const json_t *listener);
 /* Returns how long the wait named by "waiting_for" in @cluster has lasted, or -1 if unknown. */
 int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
 /* Write @cause to @text, with the name of a node in place of its ID. Returns @text. */

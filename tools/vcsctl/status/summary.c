@@ -498,9 +498,7 @@ static void print_filesystems(const struct summary *s)
 	const json_t *all = json_object_get(s->cluster, "filesystems"), *fs;
 	size_t i, nr = 0, total = json_array_size(all);
 
-	if (!total && s->dlmd_missing)
-		print_field(s, "filesystems", DLMD_MISSING_TEXT);
-	else if (!total && cluster_has_view(s->cluster))
+	if (!total && cluster_has_view(s->cluster))
 		print_field(s, "filesystems", "none mounted on this node");
 	/* List the filesystems that are not active first, so that truncation does not hide them. */
 	for (int active = 0; active <= 1; active++)
@@ -510,6 +508,25 @@ static void print_filesystems(const struct summary *s)
 				print_filesystem(s, nr++ ? "" : "filesystems", fs);
 	if (nr < total)
 		print_field(s, "", "and %zu more; see \"vcsctl status -v\"", total - nr);
+}
+
+static void print_dlm_warnings(const struct summary *s)
+{
+	char names[FIELD_MAX] = "";
+	const json_t *link;
+	size_t i, nr = 0;
+
+	json_array_foreach(json_object_get(s->cluster, "dlm_links"), i, link)
+		if (dlm_link_is_blocked(link) && (nr++ < LINES_MAX || s->verbose))
+			print_field(s, "warning",
+				    "link %" PRId64 " to %s " BLOCKED_LINK_TEXT "; " BLOCKED_LINK_REMEDY,
+				    vcs_json_int(link, "link_number"),
+				    node_label(s->ctl, cluster_name(s),
+					       vcs_json_int(link, "nodeid")));
+	append_node_names(s, names, json_object_get(s->cluster, "nodes_without_dlmd"));
+	if (*names)
+		print_field(s, "warning", "vcs-dlmd is NOT running on %s, so " DLMD_MISSING_TEXT "; "
+			    DLMD_MISSING_REMEDY " there", names, cluster_name(s));
 }
 
 static void print_unfixed_modules(const struct summary *s)
@@ -847,13 +864,6 @@ static bool advise_start_fence_daemon(const struct summary *s, char *text)
 	return *text;
 }
 
-static bool advise_start_dlmd(const struct summary *s, char *text)
-{
-	if (s->dlmd_missing)
-		text_append(text, DLMD_MISSING_REMEDY, cluster_name(s));
-	return s->dlmd_missing;
-}
-
 static void advise_on_absent_node(const struct summary *s, char *text)
 {
 	const json_t *node;
@@ -894,8 +904,7 @@ static void advise_next_step(const struct summary *s, char *text)
 		advise_on_quorum(s, text);
 	if (*text || advise_on_wait_cause(s, cause, text) || !cluster_in_state(c, "member"))
 		return;
-	if (!advise_on_pending_fence(s, false, text) && !advise_start_fence_daemon(s, text) &&
-	    !advise_start_dlmd(s, text))
+	if (!advise_on_pending_fence(s, false, text) && !advise_start_fence_daemon(s, text))
 		advise_on_absent_node(s, text);
 }
 
@@ -920,6 +929,7 @@ void summary_print(const struct summary *s)
 	print_links(s);
 	print_fencing(s);
 	print_filesystems(s);
+	print_dlm_warnings(s);
 	print_unfixed_modules(s);
 	print_guests(s);
 	print_wait_cause(s);

@@ -23,7 +23,6 @@ struct summary {
 	json_t *guest_list;	/* vcs-guestd's reply to a "list" request */
 	int guest_errno;	/* errno of the request to vcs-guestd, or 0 */
 	enum fence_daemon_state fence_daemon;
-	bool dlmd_missing;	/* see dlmd_is_needed_but_stopped() */
 	/* How long the current wait has lasted, or -1 if that is unknown. */
 	int64_t waited_ms;
 	bool change_unfinished;	/* this node's nodelist is joint */
