@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Overrides of quorum or fencing are refused if there is evidence that a node is running."""
 
+import re
 
 import pytest
 
@@ -345,6 +346,16 @@ def test_quorate_nodes_that_wait_for_a_fence_are_not_removed(lab):
     lab.poll(lambda: [node['node_state'] for node in cluster[1].view()] ==
              ['member', 'suspect', 'suspect'], what='node 1 to suspect the others')
     cluster[1].vcsctl_must_fail(REMOVE_OTHERS, 'writes heartbeats to its disk')
+
+
+@pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
+def test_spectator_writes_no_disk_heartbeat(lab):
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(1)
+    filesystem.start_mount(2, 'spectator').result()
+    lab.hosts[3].kill()
+    lab.poll(lambda: any(read_disk_heartbeats(lab)), 10, 'a disk heartbeat')
+    lab.sleep(3)
+    assert re.findall(b'vcsh...(.)', read_disk_heartbeats(lab)) == [b'\1']
 
 
 @pytest.mark.slow

@@ -129,6 +129,15 @@ $(unit)/lib/disk_identity_test: mocked += disk_open disk_close
 $(unit)/lib/fs_location_test: mocked += disk_open disk_close disk_identity_read fopen \
 	file_replace mkdir poll
 
+# The journals are located from untrusted disk contents, so that code runs with sanitizers.
+sanitized := $(unit)/sanitized/lib/gfs2_layout.o
+$(unit)/lib/gfs2_layout_test: $(sanitized)
+$(unit)/lib/gfs2_layout_test $(unit)/lib/gfs2_layout_test.o $(sanitized): \
+	private extra := -fsanitize=address,undefined -fno-sanitize-recover=all
+$(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
+	@mkdir -p $(@D)
+	$(call run,CC,$(compile) $(test_flags))
+
 $(unit)/pathd/nodes_test: mocked += vcs_client_open vcs_client_close vcs_client_begin \
 	vcs_client_put_string vcs_client_dump vcs_client_call
 $(unit)/pathd/nvme_test: mocked += ioctl
@@ -139,4 +148,4 @@ $(unit)/watchdogd/daemon_test: mocked += access open close write ioctl readlink 
 	mkdir reboot nanosleep file_read_line file_write_synced file_sync log_text \
 	reserve_device_wait
 
--include $(unit_objects:.o=.d)
+-include $(unit_objects:.o=.d) $(sanitized:.o=.d)

@@ -18,18 +18,11 @@ bool layout_block_has_type(const void *block, uint32_t type)
 	return be32toh(header->mh_magic) == GFS2_MAGIC && be32toh(header->mh_type) == type;
 }
 
-static bool read_disk(struct layout *layout, uint64_t at, void *data, size_t len)
-{
-	if (layout->disk->read(layout->disk, at, data, len))
-		return true;
-	layout->unreadable = true;
-	return false;
-}
-
 static bool read_metadata_block(struct layout *layout, uint64_t at, void *data, uint32_t type)
 {
 	return at && at < layout->blocks &&
-	       read_disk(layout, at * layout->block_size, data, layout->block_size) &&
+	       layout->disk->read(layout->disk, at * layout->block_size, data,
+				  layout->block_size) &&
 	       layout_block_has_type(data, type);
 }
 
@@ -40,7 +33,7 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 	const struct gfs2_sb *sb = (const void *)data;
 	uint32_t size;
 
-	if (!read_disk(layout, at, data, sizeof(data)))
+	if (!layout->disk->read(layout->disk, at, data, sizeof(data)))
 		return "cannot read the superblock";
 	size = be32toh(sb->sb_bsize);
 	if (!layout_block_has_type(data, GFS2_METATYPE_SB) ||

@@ -13,7 +13,6 @@ struct layout {
 	struct disk *disk;
 	uint32_t block_size;
 	uint64_t blocks;	/* size of the device, in filesystem blocks */
-	bool unreadable;	/* a read from @disk has failed */
 	unsigned int nr_journals;
 	uint64_t journals[LAYOUT_JOURNALS_MAX];	/* inode block address of each journal */
 };
