@@ -17,7 +17,8 @@ bool dlm_links_walk(void (*fn)(const struct dlm_link *link, void *arg), void *ar
 		return false;
 	while (fgets(line, sizeof(line), file)) {
 		if (sscanf(line, "%u %u %u %15s %u %u", &link.nodeid, &link.idle_ms, &link.number,
-			   state, &link.state_ms, &link.errors) != 6 || link.number >= VCS_LINKS_MAX)
+			   state, &link.state_ms, &link.errors) != 6 ||
+		    link.number >= VCS_LINKS_MAX)
 			continue;
 		link.state = !strcmp(state, "up") ? DLM_LINK_UP :
 			     !strcmp(state, "blocked") ? DLM_LINK_BLOCKED : DLM_LINK_DOWN;

@@ -49,7 +49,8 @@ static int check_module(const char *name, const char *module)
 {
 	if (loaded_module_has_fixes(module))
 		return 0;
-	log_kmsg(LOG_ERR, "%s: cannot mount: the loaded %s module lacks fixes and can lose data; %s",
+	log_kmsg(LOG_ERR,
+		 "%s: cannot mount: the loaded %s module lacks fixes and can lose data; %s",
 		 name, module, FIXED_MODULES_REMEDY);
 	return -EPERM;
 }
@@ -61,7 +62,8 @@ static int wait_until_member(const char *cluster, const char *name, dev_t device
 
 	for (bool logged = false;; logged = true) {
 		if (!file_read_line(state, sizeof(state), "/sys/cluster/%s/state", cluster) ||
-		    !strcmp(state, "leaving") || !strcmp(state, "evicted") || !strcmp(state, "left"))
+		    !strcmp(state, "leaving") || !strcmp(state, "evicted") ||
+		    !strcmp(state, "left"))
 			break;
 		if (!strcmp(state, "member") ||
 		    (!strcmp(state, "suspended") &&

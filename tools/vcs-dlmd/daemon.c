@@ -145,7 +145,7 @@ static void reload(void)
 	heartbeat_stop_all();
 	log_text(LOG_NOTICE, "%s: reloading", cluster);
 	execl(program, program, "-f", "--", cluster, NULL);
-	log_text(LOG_ERR, "cannot reload %s: %m", program);
+	log_text(LOG_ERR, "cannot execute %s: %m", program);
 }
 
 static void publish_report(void)

@@ -27,7 +27,8 @@ struct filesystems {
 };
 
 #define filesystems_for_each(fs, list) \
-	for (const struct filesystem *fs = (list)->all; fs < (list)->all + (list)->nr; fs++)
+	for (const struct filesystem *(fs) = (list)->all;	\
+	     (fs) < (list)->all + (list)->nr; (fs)++)
 
 void filesystems_read(struct filesystems *list, const char *cluster);
 bool filesystem_is_still_mounted(const struct filesystem *fs, const char *cluster);

@@ -212,7 +212,7 @@ enum stall fs_health_sample(const char *cluster, const struct filesystems *files
 			stall = STALL_JOURNALS;
 	}
 
-	/* A freeze for a snapshot, or a check of the journals, is normally over by the next call. */
+	/* A freeze for a snapshot, or a check of the journals, rarely lasts for two calls. */
 	bool has_lasted = stall == last;
 
 	last = stall;

@@ -76,7 +76,7 @@ static void writer_run(pid_t parent, const char *cluster, uint32_t nodeid,
 			log_text(LOG_WARNING,
 				 "%s: cannot write the disk heartbeat: %s; \"vcsctl fence confirm\" on other nodes might not detect that this node is running",
 				 fs->name, error);
-		has_warned |= error != NULL;
+		has_warned |= !!error;
 		poll(NULL, 0, error ? RETRY_MS : INTERVAL_MS + random % INTERVAL_MS);
 	}
 	_exit(EXIT_SUCCESS);

@@ -10,7 +10,7 @@
 struct group_walk {
 	struct members *members;
 	char group[VCS_LISTENER_NAME_MAX + 1];
-	unsigned __int128 bit;	/* of @group */
+	__uint128_t bit;	/* of @group */
 };
 
 static void parse_cluster(const struct vcs_message *message, void *arg)

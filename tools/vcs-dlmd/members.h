@@ -11,7 +11,7 @@ struct member {
 	uint64_t incarnation;
 	bool is_suspect;
 	bool runs_dlm;
-	unsigned __int128 lockspaces;	/* the bits have a meaning only within one query */
+	__uint128_t lockspaces;	/* the bits have a meaning only within one query */
 };
 
 struct members {

@@ -83,7 +83,8 @@ static bool is_quorate_without(const struct survey *survey, const struct members
 		votes += stays ? node->votes : 0;
 		has_tie_breaker |= stays && node->nodeid == members->tie_breaker;
 	}
-	return votes >= members->quorum || (has_tie_breaker && 2 * votes == members->expected_votes);
+	return votes >= members->quorum ||
+	       (has_tie_breaker && 2 * votes == members->expected_votes);
 }
 
 /* Two nodes are known to be connected only if at least one of them has a complete report. */

@@ -216,8 +216,8 @@ static void test_damaged_metadata_leads_nowhere_outside_the_disk(void **state)
 			refused++;
 			continue;
 		}
-		for (unsigned int block = 0; block < opened.blocks && block < LOG_BLOCKS; block += 9)
-			assert_true(layout_map_block(&opened, block) < layout.blocks);
+		for (unsigned int i = 0; i < opened.blocks && i < LOG_BLOCKS; i += 9)
+			assert_true(layout_map_block(&opened, i) < layout.blocks);
 	}
 	assert_in_range(refused, 100, 1900);
 }

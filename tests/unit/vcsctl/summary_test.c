@@ -372,10 +372,11 @@ static void earlier_fence_does_not_hide_a_new_failure(void **state)
 	assert_node_state("[" WAS_FENCED "," LOGGED("member-left") "]", "[]", "offline");
 }
 
+#define BLOCKED "{'nodeid': 2, 'link_number': 1, 'tcp_state': 'blocked'}"
+
 static void dlm_warnings_name_the_node_and_the_remedy(void **state)
 {
-	print_summary("{" MEMBER "'nodes_without_dlmd': [2], 'dlm_links': ["
-		      "{'nodeid': 2, 'link_number': 1, 'tcp_state': 'blocked'}]}");
+	print_summary("{" MEMBER "'nodes_without_dlmd': [2], 'dlm_links': [" BLOCKED "]}");
 	assert_output_has("link 1 to node2 carries heartbeats but no locks; allow TCP port");
 	assert_output_has("vcs-dlmd is NOT running on node2");
 }

@@ -76,8 +76,8 @@ static void check_dlm_state(struct check *check)
 	json_array_foreach(json_object_get(check->cluster, "nodes_without_dlmd"), i, item)
 		check_report(check, CHECK_WARN,
 			     node_label_for_report(check, json_integer_value(item)),
-			     "vcs-dlmd is NOT running, so " DLMD_MISSING_TEXT "; " DLMD_MISSING_REMEDY
-			     " on that node", check->conf->cluster);
+			     "vcs-dlmd is NOT running, so " DLMD_MISSING_TEXT "; "
+			     DLMD_MISSING_REMEDY " on that node", check->conf->cluster);
 	json_array_foreach(json_object_get(check->cluster, "dlm_links"), i, item)
 		if (dlm_link_is_blocked(item))
 			check_report(check, CHECK_WARN,

@@ -56,7 +56,8 @@ static void check_manager_loads(struct check *check)
 {
 	const char *dlm = patched_loaded_version("dlm"), *error;
 
-	if (!dlm || !module_version_has_fixes(dlm) || patched_loaded_version("vcs_dlm") || geteuid())
+	if (!dlm || !module_version_has_fixes(dlm) || patched_loaded_version("vcs_dlm") ||
+	    geteuid())
 		return;
 	error = module_try_load("vcs_dlm");
 	if (error)

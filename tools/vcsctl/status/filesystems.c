@@ -145,7 +145,8 @@ static void append_dlm_link(const struct dlm_link *link, void *links)
 		[DLM_LINK_UP] = "up", [DLM_LINK_DOWN] = "down", [DLM_LINK_BLOCKED] = "blocked",
 	};
 
-	json_array_append_new(links, json_pack("{s:I, s:i, s:s}", "nodeid", (json_int_t)link->nodeid,
+	json_array_append_new(links, json_pack("{s:I, s:i, s:s}",
+					       "nodeid", (json_int_t)link->nodeid,
 					       "link_number", link->number,
 					       "tcp_state", states[link->state]));
 }

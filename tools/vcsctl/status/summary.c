@@ -519,13 +519,14 @@ static void print_dlm_warnings(const struct summary *s)
 	json_array_foreach(json_object_get(s->cluster, "dlm_links"), i, link)
 		if (dlm_link_is_blocked(link) && (nr++ < LINES_MAX || s->verbose))
 			print_field(s, "warning",
-				    "link %" PRId64 " to %s " BLOCKED_LINK_TEXT "; " BLOCKED_LINK_REMEDY,
-				    vcs_json_int(link, "link_number"),
+				    "link %" PRId64 " to %s " BLOCKED_LINK_TEXT "; "
+				    BLOCKED_LINK_REMEDY, vcs_json_int(link, "link_number"),
 				    node_label(s->ctl, cluster_name(s),
 					       vcs_json_int(link, "nodeid")));
 	append_node_names(s, names, json_object_get(s->cluster, "nodes_without_dlmd"));
 	if (*names)
-		print_field(s, "warning", "vcs-dlmd is NOT running on %s, so " DLMD_MISSING_TEXT "; "
+		print_field(s, "warning",
+			    "vcs-dlmd is NOT running on %s, so " DLMD_MISSING_TEXT "; "
 			    DLMD_MISSING_REMEDY " there", names, cluster_name(s));
 }
 
