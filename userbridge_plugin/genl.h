@@ -7,6 +7,7 @@
 #include <net/genetlink.h>
 #include <uapi/linux/vcs_userbridge.h>
 
+extern const struct nla_policy vcs_userbridge_link_nl_policy[VCS_UB_LINK_A_MAX + 1];
 extern const struct nla_policy vcs_userbridge_node_nl_policy[VCS_UB_NODE_A_MAX + 1];
 extern const struct nla_policy vcs_userbridge_claim_nl_policy[VCS_UB_A_MAX + 1];
 extern const struct nla_policy vcs_userbridge_resume_nl_policy[VCS_UB_A_MAX + 1];
@@ -21,7 +22,8 @@ extern const struct nla_policy vcs_userbridge_suspect_nl_policy[VCS_UB_A_MAX + 1
 extern const struct nla_policy vcs_userbridge_store_nl_policy[VCS_UB_A_MAX + 1];
 extern const struct nla_policy vcs_userbridge_ping_nl_policy[VCS_UB_A_MAX + 1];
 extern const struct nla_policy vcs_userbridge_get_nl_policy[VCS_UB_A_MAX + 1];
-extern const struct genl_ops vcs_userbridge_nl_ops[14];
+extern const struct nla_policy vcs_userbridge_nodes_nl_policy[VCS_UB_A_MAX + 1];
+extern const struct genl_ops vcs_userbridge_nl_ops[15];
 
 int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack);
@@ -39,5 +41,6 @@ int vcs_userbridge_nl_store_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_userbridge_nl_ping_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_userbridge_nl_get_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_userbridge_nl_get_dumpit(struct sk_buff *skb, struct netlink_callback *cb);
+int vcs_userbridge_nl_nodes_doit(struct sk_buff *skb, struct genl_info *info);
 
 #endif /* _VCS_USERBRIDGE_GENL_H */

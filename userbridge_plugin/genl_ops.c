@@ -3,7 +3,7 @@
 /*	Documentation/netlink/specs/vcs_userbridge.yaml */
 #include "genl.h"
 
-const struct genl_ops vcs_userbridge_nl_ops[14] = {
+const struct genl_ops vcs_userbridge_nl_ops[15] = {
 	{ .cmd = VCS_UB_CMD_CLAIM, .doit = vcs_userbridge_nl_claim_doit, .flags = GENL_ADMIN_PERM,
 	  .policy = vcs_userbridge_claim_nl_policy, .maxattr = VCS_UB_A_MAX },
 	{ .cmd = VCS_UB_CMD_RESUME, .doit = vcs_userbridge_nl_resume_doit,
@@ -41,4 +41,6 @@ const struct genl_ops vcs_userbridge_nl_ops[14] = {
 	{ .cmd = VCS_UB_CMD_GET, .doit = vcs_userbridge_nl_get_doit,
 	  .dumpit = vcs_userbridge_nl_get_dumpit, .policy = vcs_userbridge_get_nl_policy,
 	  .maxattr = VCS_UB_A_MAX },
+	{ .cmd = VCS_UB_CMD_NODES, .doit = vcs_userbridge_nl_nodes_doit, .flags = GENL_ADMIN_PERM,
+	  .policy = vcs_userbridge_nodes_nl_policy, .maxattr = VCS_UB_A_MAX },
 };

@@ -9,6 +9,11 @@ static struct netlink_range_validation vcs_ub_a_deadline_ms_range = {
 	.max = VCS_USERBRIDGE_DEADLINE_MAX_MS,
 };
 
+const struct nla_policy vcs_userbridge_link_nl_policy[VCS_UB_LINK_A_MAX + 1] = {
+	[VCS_UB_LINK_A_ADDRESS] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, vcs_address_check),
+	[VCS_UB_LINK_A_STATE] = NLA_POLICY_MAX(NLA_U32, 3),
+};
+
 const struct nla_policy vcs_userbridge_node_nl_policy[VCS_UB_NODE_A_MAX + 1] = {
 	[VCS_UB_NODE_A_NODEID] = NLA_POLICY_MIN(NLA_U32, 1),
 	[VCS_UB_NODE_A_INCARNATION] = { .type = NLA_U64, },
@@ -17,6 +22,7 @@ const struct nla_policy vcs_userbridge_node_nl_policy[VCS_UB_NODE_A_MAX + 1] = {
 	[VCS_UB_NODE_A_PREV_FENCED] = { .type = NLA_FLAG, },
 	[VCS_UB_NODE_A_REASON] = NLA_POLICY_MAX(NLA_U32, 5),
 	[VCS_UB_NODE_A_ADDRESS] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, vcs_address_check),
+	[VCS_UB_NODE_A_LINK] = NLA_POLICY_NESTED(vcs_userbridge_link_nl_policy),
 };
 
 const struct nla_policy vcs_userbridge_claim_nl_policy[VCS_UB_A_MAX + 1] = {
@@ -114,4 +120,10 @@ const struct nla_policy vcs_userbridge_ping_nl_policy[VCS_UB_A_MAX + 1] = {
 
 const struct nla_policy vcs_userbridge_get_nl_policy[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_userbridge_nl_validate_string),
+};
+
+const struct nla_policy vcs_userbridge_nodes_nl_policy[VCS_UB_A_MAX + 1] = {
+	[VCS_UB_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_userbridge_nl_validate_string),
+	[VCS_UB_A_COOKIE] = { .type = NLA_U64, },
+	[VCS_UB_A_NODE] = NLA_POLICY_NESTED(vcs_userbridge_node_nl_policy),
 };

@@ -889,6 +889,65 @@ static int ub_cmd_store_daemon_state(struct ub_bridge *bridge, struct genl_info 
 	return 0;
 }
 
+static int parse_configured_node(struct vcs_node *node, const struct nlattr *attr,
+				 struct genl_info *info)
+{
+	struct nlattr *tb[VCS_UB_NODE_A_MAX + 1];
+	struct vcs_link *link = node->links;
+	const struct nlattr *nest, *value;
+	int rem, err;
+
+	err = parse_node_attr(tb, attr, NODE_A(NODEID) | NODE_A(VOTES), NODE_A(LINK),
+			      "NODE: requires NODEID and VOTES; only LINK is optional", info);
+	if (err)
+		return err;
+	node->nodeid = nla_get_u32(tb[VCS_UB_NODE_A_NODEID]);
+	node->votes = nla_get_u32(tb[VCS_UB_NODE_A_VOTES]);
+	nla_for_each_nested(nest, attr, rem) {
+		if (nla_type(nest) != VCS_UB_NODE_A_LINK)
+			continue;
+		if (link == node->links + VCS_LINKS_MAX)
+			return ub_set_extack_for_attr(info, nest, -EINVAL,
+						      "LINK: a node has at most 4 links");
+		value = nla_find_nested(nest, VCS_UB_LINK_A_ADDRESS);
+		if (value)
+			vcs_address_from_attr(&link->addr, value, 0);
+		value = nla_find_nested(nest, VCS_UB_LINK_A_STATE);
+		if (value)
+			link->state = nla_get_u32(value);
+		link++;
+	}
+	return 0;
+}
+
+static int ub_cmd_report_nodes(struct ub_bridge *bridge, struct genl_info *info)
+{
+	const char *invalid = "NODE: list at most 1024 nodes, each of them once";
+	const struct nlattr *attr;
+	struct vcs_node *nodes;
+	int rem, err = 0;
+	u32 nr = 0;
+
+	nlmsg_for_each_attr(attr, info->nlhdr, GENL_HDRLEN, rem)
+		nr += nla_type(attr) == VCS_UB_A_NODE;
+	if (nr > VCS_MEMBERS_MAX)
+		return ub_nl_error(info, VCS_UB_A_NODE, -EINVAL, invalid);
+	nodes = kvcalloc(nr + 1, sizeof(*nodes), UB_GFP);
+	if (!nodes)
+		return ub_nl_error(info, 0, -ENOMEM, "out of memory; send the same NODES again");
+	nr = 0;
+	nlmsg_for_each_attr(attr, info->nlhdr, GENL_HDRLEN, rem)
+		if (!err && nla_type(attr) == VCS_UB_A_NODE)
+			err = parse_configured_node(&nodes[nr++], attr, info);
+	if (!err) {
+		err = vcs_report_nodes(bridge->cluster, nodes, nr);
+		if (err == -EINVAL)
+			ub_nl_error(info, VCS_UB_A_NODE, err, invalid);
+	}
+	kvfree(nodes);
+	return ub_set_core_error_extack(info, VCS_UB_A_CLUSTER, err);
+}
+
 static int ub_cmd_ping(struct ub_bridge *bridge, struct genl_info *info)
 {
 	return 0;
@@ -959,6 +1018,7 @@ OWNER_DOIT(evicted, UB_A(LEAVE_REASON), true, ub_cmd_report_evicted)
 OWNER_DOIT(suspect, UB_A(NODEID) | UB_A(SUSPECT), false, ub_cmd_report_suspect)
 OWNER_DOIT(store, UB_A(STATE), true, ub_cmd_store_daemon_state)
 OWNER_DOIT(ping, 0, true, ub_cmd_ping)
+OWNER_DOIT(nodes, 0, true, ub_cmd_report_nodes)
 
 int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)
 {

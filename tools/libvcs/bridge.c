@@ -649,6 +649,29 @@ int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
 	return bridge_send_msg(bridge);
 }
 
+int vcs_bridge_report_nodes(struct vcs_bridge *bridge, const struct vcs_bridge_node *nodes,
+			    size_t nr)
+{
+	struct vcsi_socket *s = &bridge->socket;
+
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_NODES);
+	for (size_t i = 0; i < nr && !s->tx_overflow; i++) {
+		struct nlattr *node = vcsi_nest_start(s, VCS_UB_A_NODE);
+
+		vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, nodes[i].nodeid);
+		vcsi_put_u32(s, VCS_UB_NODE_A_VOTES, nodes[i].votes);
+		for (size_t j = 0; j < VCS_LINKS_MAX; j++) {
+			struct nlattr *link = vcsi_nest_start(s, VCS_UB_NODE_A_LINK);
+
+			vcsi_put_address(s, VCS_UB_LINK_A_ADDRESS, &nodes[i].links[j].addr);
+			vcsi_put_u32(s, VCS_UB_LINK_A_STATE, nodes[i].links[j].state);
+			vcsi_nest_end(s, link);
+		}
+		vcsi_nest_end(s, node);
+	}
+	return bridge_send_msg(bridge);
+}
+
 int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_STORE);

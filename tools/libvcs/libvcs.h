@@ -104,6 +104,28 @@ struct vcs_bridge_member {
 };
 
 /**
+ * struct vcs_bridge_link - a node's end of one of the cluster's networks
+ * @addr: the node's address; zeroed if the link is unused
+ * @state: whether the node can be heard on this link
+ */
+struct vcs_bridge_link {
+	struct sockaddr_storage addr;
+	enum vcs_link_state state;
+};
+
+/**
+ * struct vcs_bridge_node - a configured node
+ * @nodeid: node ID
+ * @votes: quorum votes
+ * @links: indexed by link number
+ */
+struct vcs_bridge_node {
+	uint32_t nodeid;
+	uint32_t votes;
+	struct vcs_bridge_link links[VCS_LINKS_MAX];
+};
+
+/**
  * struct vcs_bridge_departed - a node that has left the view
  * @incarnation: incarnation of the node
  * @nodeid: node ID
@@ -486,6 +508,21 @@ int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason, 
  */
 int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
 		       const char *reason);
+
+/**
+ * vcs_bridge_report_nodes() - report the configured nodes and their links
+ * @bridge: bridge handle
+ * @nodes: all configured nodes, including the local one
+ * @nr: number of entries in @nodes
+ *
+ * Kernel consumers use the links for their own connections. Call this after each
+ * vcs_bridge_claim(), and whenever something changes.
+ *
+ * Return: 0; -EINVAL if a node ID is repeated; -ENOMEM (retry); -EOPNOTSUPP if the kernel does not
+ * support this call.
+ */
+int vcs_bridge_report_nodes(struct vcs_bridge *bridge, const struct vcs_bridge_node *nodes,
+			    size_t nr);
 
 /**
  * vcs_bridge_store() - save the daemon's state in the kernel for the next owner
@@ -1043,8 +1080,9 @@ struct vcs_change {
  *         take over its resources: release the resources before unregistering. After a withdrawal,
  *         the other members have recovered this listener's state; @error is then 0, or the error
  *         that was passed to vcs_listener_done(). Otherwise the group has rejected the listener,
- *         which has never started: -EINVAL if the level or storage_fence_ok differs, or -ENOSPC if
- *         there are too many groups or members. On entry, vcs_listener_error() describes @error.
+ *         which has never started: -EINVAL if the level or storage_fence_ok differs, -EPROTO if the
+ *         group belongs to a kernel consumer with a version, or -ENOSPC if there are too many
+ *         groups or members. On entry, vcs_listener_error() describes @error.
  *
  * Called from vcs_listener_dispatch(). A callback may call any function except
  * vcs_listener_dispatch() and vcs_listener_close().
@@ -1107,6 +1145,7 @@ struct vcs_listener_options {
  *
  * Context: Allocates memory, and may wait for modprobe.
  * Return: 0; -ENOENT if the cluster does not exist; -EEXIST if the name is in use on this node;
+ * -EPROTO if the group belongs to a kernel consumer with a version;
  * -EINVAL if a required callback is missing, or the group has a different level or storage_fence_ok
  * (the rejected attribute is then "LEVEL"); -EPERM without CAP_SYS_ADMIN and CAP_NET_ADMIN in the
  * initial user namespace, outside the initial network namespace, or if self_fence is not allowed;

@@ -190,6 +190,7 @@ static const char *const bridge_attr_names[] = {
 	[VCS_UB_A_FENCED] = "FENCED",
 	[VCS_UB_A_DELAY_MS] = "DELAY_MS",
 	[VCS_UB_A_PREV_INCARNATIONS] = "PREV_INCARNATIONS",
+	[VCS_UB_A_NODE] = "NODE",
 };
 
 static const char *const bridge_node_attr_names[] = {
@@ -202,6 +203,7 @@ static const char *const bridge_node_attr_names[] = {
 	[VCS_UB_NODE_A_PREV_FENCED] = "PREV_FENCED",
 	[VCS_UB_NODE_A_REASON] = "REASON",
 	[VCS_UB_NODE_A_ADDRESS] = "ADDRESS",
+	[VCS_UB_NODE_A_LINK] = "LINK",
 };
 
 static const char *bridge_attr_name(unsigned int type)

@@ -19,6 +19,7 @@
 #include "lib/daemon.h"
 #include "lib/log.h"
 #include "corosync.h"
+#include "links.h"
 #include "nodelist_file.h"
 
 #define HEAP_PREFAULT	(8 * 1024 * 1024)
@@ -116,6 +117,7 @@ static void on_bridge_claimed(void *arg)
 {
 	(void)arg;
 	corosync_on_bridge_claimed(&corosync);
+	links_on_bridge_claimed();
 }
 
 static void prefault_stack(void)
@@ -163,6 +165,7 @@ static void on_heartbeat_timer(int fd)
 	notify_systemd_watchdog(now);
 	corosync_tick(&corosync);
 	node_tick(&node, deadline && now > deadline ? (u32)(now - deadline) : 0);
+	links_tick(&node);
 	deadline = now + HEARTBEAT_MS;
 }
 
@@ -244,6 +247,11 @@ static int run_daemon(const char *name_arg, bool foreground)
 	if (errno) {
 		log_text(LOG_ERR, "cannot create the thread that writes %s: %m",
 			 nodelist_file.path);
+		return 1;
+	}
+	errno = -links_start_poller();
+	if (errno) {
+		log_text(LOG_ERR, "cannot create the thread that polls corosync's links: %m");
 		return 1;
 	}
 	node_init(&node, &env);

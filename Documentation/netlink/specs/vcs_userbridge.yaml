@@ -244,6 +244,28 @@ attribute-sets:
           host byte order.
         checks:
           exact-len: 16
+      -
+        name: node
+        type: nest
+        nested-attributes: node
+        multi-attr: true
+  -
+    name: link
+    name-prefix: vcs-ub-link-a-
+    enum-name: vcs-ub-link-attr
+    doc: One link of a node. An unused link has no attributes.
+    attributes:
+      -
+        name: address
+        type: binary
+        display-hint: ipv6
+        doc: The node's address on this link; 4 or 16 bytes.
+      -
+        name: state
+        type: u32
+        doc: Enum vcs_link_state of linux/vcs.h; unknown by default.
+        checks:
+          max: 3
   -
     name: node
     name-prefix: vcs-ub-node-a-
@@ -251,7 +273,8 @@ attribute-sets:
     doc: |
       A member has nodeid, incarnation, joined-generation and votes, and
       optionally prev-fenced and address. A departed node has nodeid,
-      incarnation and reason.
+      incarnation and reason. A configured node has nodeid and votes, and
+      optionally link.
     attributes:
       -
         name: pad
@@ -285,6 +308,12 @@ attribute-sets:
         type: binary
         display-hint: ipv6
         doc: The member's cluster address; 4 or 16 bytes.
+      -
+        name: link
+        type: nest
+        nested-attributes: link
+        multi-attr: true
+        doc: Up to four links, in the order of their numbers.
 
 operations:
   name-prefix: vcs-ub-cmd-
@@ -627,3 +656,20 @@ operations:
           - incarnation
           - fence-cookie
           - fence-result
+    -
+      name: nodes
+      doc: |
+        Replace the list of the configured nodes and their links, which
+        consumers use for their own connections. Advisory only. Send it after
+        each claim and whenever it changes. Node is optional.
+
+        Errors: EINVAL, a nodeid is repeated, or there are too many nodes or
+        links; ENOMEM, send it again; ESHUTDOWN, the node is leaving.
+      attribute-set: bridge
+      flags: [admin-perm]
+      do:
+        request:
+          attributes:
+            - cluster
+            - cookie
+            - node

@@ -67,9 +67,18 @@ enum vcs_ub_attr {
 	VCS_UB_A_FENCED,
 	VCS_UB_A_DELAY_MS,
 	VCS_UB_A_PREV_INCARNATIONS,
+	VCS_UB_A_NODE,
 
 	__VCS_UB_A_MAX,
 	VCS_UB_A_MAX = (__VCS_UB_A_MAX - 1)
+};
+
+enum vcs_ub_link_attr {
+	VCS_UB_LINK_A_ADDRESS = 1,
+	VCS_UB_LINK_A_STATE,
+
+	__VCS_UB_LINK_A_MAX,
+	VCS_UB_LINK_A_MAX = (__VCS_UB_LINK_A_MAX - 1)
 };
 
 enum vcs_ub_node_attr {
@@ -81,6 +90,7 @@ enum vcs_ub_node_attr {
 	VCS_UB_NODE_A_PREV_FENCED,
 	VCS_UB_NODE_A_REASON,
 	VCS_UB_NODE_A_ADDRESS,
+	VCS_UB_NODE_A_LINK,
 
 	__VCS_UB_NODE_A_MAX,
 	VCS_UB_NODE_A_MAX = (__VCS_UB_NODE_A_MAX - 1)
@@ -105,6 +115,7 @@ enum vcs_ub_cmd {
 	VCS_UB_CMD_LEAVE,
 	VCS_UB_CMD_SUBMIT,
 	VCS_UB_CMD_FENCED,
+	VCS_UB_CMD_NODES,
 
 	__VCS_UB_CMD_MAX,
 	VCS_UB_CMD_MAX = (__VCS_UB_CMD_MAX - 1)
