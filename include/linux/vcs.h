@@ -203,9 +203,9 @@ struct vcs_change {
  *                   first call of this callback precedes the first start(). Changes in quick
  *                   succession may be merged. While @quorate is false, the other nodes may be about
  *                   to fence this node, so do not acknowledge work to clients.
- * @nodes_changed: Optional. The list of nodes, an address or the state of a link may have changed;
- *                 see vcs_get_node(). The first call precedes the first start(). Changes in quick
- *                 succession may be merged.
+ * @nodes_changed: Optional. The list of nodes, an address, the state of a link or the state of a
+ *                 fence may have changed; see vcs_get_node() and vcs_fence_peer(). The first call
+ *                 precedes the first start(). Changes in quick succession may be merged.
  * @ended: Required. The last callback: the listener is no longer in its group, and must unregister.
  *         If @error is -ECONNABORTED, this node is out of the cluster and the other members recover
  *         without it: write nothing more, and discard cached state. After a withdrawal, the other
@@ -241,11 +241,13 @@ struct vcs_listener_ops {
  *        characters from ``[A-Za-z0-9._:-]``
  * @level: determines the order in which groups recover, and must be the same on all members. After
  *         a node failure, a group gets its start() only after the lower-level groups that lost the
- *         same node have recovered. A VCS_LEVEL_OBSERVER listener belongs to no group, and neither
- *         waits for nor delays a recovery. All other listeners are stateful: they hold state that
- *         the surviving members must recover.
- * @version: version of the protocol that the members speak among themselves; 0 by default. All
- *           members must use the same value.
+ *         same node have recovered, and the higher-level ones have stopped on all nodes. A
+ *         VCS_LEVEL_OBSERVER listener belongs to no group, and neither waits for nor delays a
+ *         recovery. All other listeners are stateful: they hold state that the surviving members
+ *         must recover.
+ * @version: version of the protocol that the members speak among themselves; 0 by default. A
+ *           listener whose value differs from its group's is rejected before the members notice
+ *           it. A nonzero value also requires that all nodes of the cluster support versions.
  * @storage_fence_ok: true if the members share nothing but storage, so storage fencing of a failed
  *                    member is sufficient. All members must use the same value. By default, power
  *                    fencing is required.
@@ -311,10 +313,12 @@ int __must_check vcs_register_listener(struct vcs_listener *listener);
  * caller.
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes, and do not call
- * from another listener's callback. While this function is running, only the listener's own
- * callbacks may use @listener. Therefore, if a callback can unregister the listener, no other
- * thread may use @listener at all. The module's exit function is an exception, because no callback
- * runs while the module is being unloaded.
+ * from another listener's callback.
+ *
+ * Other threads may call any function but vcs_register_listener() on @listener during and after
+ * this call, for as long as the structure itself exists. Those calls then fail as they do while
+ * this node is not a member. If a callback has already unregistered the listener, a second call
+ * does not wait for the rest of that callback.
  */
 void vcs_unregister_listener(struct vcs_listener *listener);
 
@@ -438,6 +442,30 @@ void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cau
  * * %-EAGAIN if too many requests are in progress
  */
 int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, const char *reason);
+
+/**
+ * vcs_fence_peer() - have another node fenced, and learn whether that has happened
+ * @listener: a registered listener, possibly an observer
+ * @nodeid: node ID of the target, which need not be in the listener's group
+ * @incarnation: the target's incarnation; a member, or one that has failed
+ * @reason: human-readable reason for the cluster log, or NULL
+ *
+ * Requests the fence unless it is pending or complete, and returns immediately. After -EINPROGRESS,
+ * call this function again from each nodes_changed(). Unlike vcs_fence_node(), it also fences a
+ * failed node that was in no group, which the cluster does not fence by itself. Only a result of 0
+ * proves anything about the target.
+ *
+ * Context: As for vcs_get_node().
+ * Return:
+ * * %0 if the target is powered off or, if the listener has storage_fence_ok, storage-fenced
+ * * %-EINPROGRESS if the fence has not succeeded yet; the cluster keeps trying
+ * * %-ESTALE if the incarnation has no recent fence and cannot get one: it has left cleanly, is
+ *   unknown, or its node has rejoined
+ * * %-EINVAL if the target is the local node
+ * * %-ENOTCONN, %-EOPNOTSUPP or %-EAGAIN as for vcs_fence_node()
+ */
+int __must_check vcs_fence_peer(struct vcs_listener *listener, u32 nodeid, u64 incarnation,
+				const char *reason);
 
 /**
  * vcs_get_node() - get a node's addresses and the states of its links

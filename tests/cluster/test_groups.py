@@ -2,12 +2,16 @@
 """Groups: recoveries, messages, and services built on them."""
 
 import errno
+import pathlib
 import re
 import signal
 
 import pytest
 
-from lab import initramfs
+import baseline
+import support
+from lab import initramfs, kernel
+from stack import configuration
 from stack.cluster import CLOCK_SKEW, Cluster
 from stack.groups import Member, form_group
 from stack.node import FENCE_CONF
@@ -561,3 +565,90 @@ def test_kernel_consumer_waits_for_the_join_and_is_notified_of_quorum_changes(la
     for node in cluster:
         node.host.unload('consumer_template')
     cluster.leave()
+
+
+@pytest.mark.release
+@pytest.mark.lab(providers=['cman'])
+def test_group_with_a_version_excludes_other_versions_and_older_cores(lab):
+    """Node 1 has a consumer with version 7, node 2 one with version 0, node 3 the last release."""
+    lab.hosts[1].use_patched_modules('tests/cluster/patches/consumer-version.patch')
+    old = lab.hosts[3]
+    built = support.run(baseline.tree() / 'scripts/module-build', old.kernel.flavour,
+                        old.kernel.tree)
+    old.install_modules(kernel.read_stripped_modules(pathlib.Path(built)))
+    cluster = Cluster(lab).start()
+    load = f'exec modprobe consumer_template cluster={cluster.name}'
+
+    cluster[1].host.run(load)
+    wait_until_listener_blocked(cluster[1], 'upgrade:3')
+    cluster.wait_commits()
+    assert not cluster[1].find_kernel_messages('consumer_template: running')
+    cluster.unmount(3)
+    cluster.leave(3)
+    cluster[1].wait_kernel_message('consumer_template: running')
+
+    since = lab.cursor()
+    cluster[2].host.run(load)
+    cluster[2].wait_kernel_message(f'consumer_template: listener ended with error -{errno.EPROTO}')
+    assert 'it has version 0, but its group has version 7' in cluster[2].vcsctl('log')[1]
+
+    old.run(load)
+    cluster[3].join()
+    cluster[3].wait_kernel_message('needs a newer release; upgrade this node', since)
+    cluster.wait_members([1, 2], on=[1, 2])
+    assert not cluster[3].find_kernel_messages('consumer_template: .*slot')
+    assert not cluster[1].find_kernel_messages('consumer_template: stopped', since)
+    cluster.wait_commits(1, 2)
+
+
+def wait_for_link(node, peer, link, text, since):
+    """Wait until samples/peer/fence_peer.c logs this address and state."""
+    node.wait_kernel_message(f'fence_peer: node {peer} link {link}: {re.escape(text)}$', since)
+
+
+@pytest.mark.also(check=['userbridge'])
+@pytest.mark.lab(links=2)
+def test_observer_follows_the_links_and_learns_that_its_peer_is_fenced(lab):
+    cluster = Cluster(lab)
+    cluster.form()
+    node, addresses = cluster[1], lab.hosts[2].addresses
+    node.host.run(f'exec modprobe fence_peer cluster={cluster.name} peer=2')
+    for link in 0, 1:
+        wait_for_link(node, 1, link, f'{node.host.addresses[link]} unknown', 0)
+        wait_for_link(node, 2, link, f'{addresses[link]} up', 0)
+
+    for link in 0, 1:
+        since = lab.cursor()
+        lab.network.set_loss({(1, 2): 1, (2, 1): 1}, link)
+        wait_for_link(node, 2, link, f'{addresses[link]} down', since)
+        since = lab.cursor()
+        lab.network.heal()
+        wait_for_link(node, 2, link, f'{addresses[link]} up', since)
+
+    # Node 2 is in no group, so nothing but the sample has it fenced.
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    node.wait_kernel_message('fence_peer: writes are suspended until node 2 is fenced', since)
+    cluster.wait_fenced(2, since)
+    node.wait_kernel_message('fence_peer: node 2 is fenced', since)
+    wait_for_link(node, 2, 1, f'{addresses[1]} unknown', since)
+    node.host.unload('fence_peer')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(links=2, providers=['cman'])
+def test_observer_sees_a_link_that_is_removed_and_added(lab):
+    node = configuration.start_cluster(lab)[1]
+    node.host.run(f'exec modprobe fence_peer cluster={node.cluster.name} peer=2')
+    wait_for_link(node, 2, 1, f'{lab.hosts[2].addresses[1]} up', 0)
+
+    node.host.run('exec vcsctl link remove 1')
+    lab.sleep(1)
+    lines = '\n'.join(event.text for event in node.find_kernel_messages('fence_peer: '))
+    last_list = lines.rpartition('node 1 is configured')[2]
+    assert 'node 2 link 0' in last_list and 'link 1' not in last_list
+
+    since = lab.cursor()
+    node.host.run('exec vcsctl link add ' +
+                  ' '.join(f'{host.name}={host.addresses[1]}' for host in lab.hosts.values()))
+    wait_for_link(node, 2, 1, f'{lab.hosts[2].addresses[1]} up', since)

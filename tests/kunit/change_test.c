@@ -115,9 +115,9 @@ static void user_space_cannot_use_up_all_groups_test(struct kunit *test)
 	KUNIT_ASSERT_NOT_NULL(test, groups);
 	for (i = 0; i < VCS_GROUPS_MAX; i++) {
 		scnprintf(name, sizeof(name), "n%u", i);
-		vcs_groups_join(groups, name, VCS_LEVEL_USER, false, 1 + i % 2, 1, i);
+		vcs_groups_join(groups, name, VCS_LEVEL_USER, false, 0, 1 + i % 2, 1, i);
 	}
-	KUNIT_EXPECT_EQ(test, 0, vcs_groups_join(groups, "dlm", VCS_LEVEL_LOCK, true, 3, 1, 1));
+	KUNIT_EXPECT_EQ(test, 0, vcs_groups_join(groups, "dlm", VCS_LEVEL_LOCK, true, 0, 3, 1, 1));
 	kvfree(groups);
 }
 
@@ -144,7 +144,7 @@ static void stale_recovery_progress_is_rejected_test(struct kunit *test)
 			vcs_groups_apply_recovery_step(all, 9, 1, 10, VCS_STEP_DONE));
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_group_count_delivered_msg(group, 8));
 	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_leave(all, 2, 20, 2, VCS_SLOT_LEFT));
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_groups_join(all, "a", group->level, true, 3, 30, 1));
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_groups_join(all, "a", group->level, true, 0, 3, 30, 1));
 	KUNIT_EXPECT_EQ(test, VCS_STEP_NONE,
 			vcs_member_unreported_recovery_step(VCS_PHASE_STOPPING, 7, group,
 							    &group->slots[1]));

@@ -17,6 +17,7 @@
 #include "vcs/listener/message.h"
 #include "vcs/msg/codec.h"
 #include "vcs/msg/msg.h"
+#include "vcs/msg/order.h"
 
 #define TIMEOUT_MS	5000
 /* Time to let pending work run. The test kernel skips idle time, so this costs no real time. */
@@ -83,6 +84,20 @@ int fake_nr_queued_msgs(void)
 		nr++;
 	spin_unlock(&fake.lock);
 	return nr;
+}
+
+bool fake_find_queued_msg(u8 type, struct vcs_msg *msg)
+{
+	struct queued_msg *queued;
+	bool found = false;
+
+	spin_lock(&fake.lock);
+	list_for_each_entry(queued, &fake.msgs, list)
+		if (!found && queued->data[0] == type)
+			found = !vcs_msg_decode(msg, queued->data,
+						queued->len - sizeof(struct vcs_order_stamp));
+	spin_unlock(&fake.lock);
+	return found;
 }
 
 void fake_release_msgs(void)

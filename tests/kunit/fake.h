@@ -18,6 +18,7 @@
 #include "vcs/listener/group.h"
 
 struct kunit;
+struct vcs_msg;
 
 #define FAKE_CLUSTER	"kunit"
 #define FAKE_PROVIDER	"kunit-fake"
@@ -93,6 +94,8 @@ void fake_add_and_publish(struct kunit *test, u32 nodeid);
 void fake_fail_and_publish(struct kunit *test, u32 nodeid);
 void fake_release_msgs(void);
 int fake_nr_queued_msgs(void);
+/* Decodes the first queued message of @type into @msg. Returns false if there is none. */
+bool fake_find_queued_msg(u8 type, struct vcs_msg *msg);
 /* Returns true if the provider's leave() is called within @ms. */
 bool fake_left_within(unsigned int ms);
 

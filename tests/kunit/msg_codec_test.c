@@ -116,7 +116,7 @@ static void variable_length_payload_round_trip_test(struct kunit *test)
 static void encoding_matches_reference_bytes_test(struct kunit *test)
 {
 	static const u8 expected[] = {
-		VCS_MSG_FENCE_RESULT, 2, 2, 3, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0,
+		VCS_MSG_FENCE_RESULT, 2, 3, 3, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0,
 		7, 0, 0, 0, VCS_FENCE_FAILED, 6, 'u', 'p', 'c', 'a', 'l', 'l',
 		2, 'n', 'o',
 	};

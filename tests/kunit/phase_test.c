@@ -255,6 +255,34 @@ static void lower_level_group_recovers_first_test(struct kunit *test)
 	spy_expect(test, fs, "start 3.2 !2;finish 3.2;");
 }
 
+/* Node 1 is only in the lock-level group. Node 3 fails, and node 2 is slow to stop a filesystem. */
+static void lower_level_waits_for_higher_level_to_stop_test(struct kunit *test)
+{
+	struct spy *a = start_spy_with_peer(test);
+
+	fake_add_and_publish(test, 3);
+	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
+	spy_expect(test, a, "stop;start 3.1 +3;");
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(3, "a", VCS_STEP_DONE);
+	spy_expect(test, a, "finish 3.1;");
+	fake_peer_join(3, "fs", VCS_LEVEL_FS);
+	fake_peer_report_step(3, "fs", VCS_STEP_DONE);
+	fake_peer_join(2, "fs", VCS_LEVEL_FS);
+	/* This group has not lost node 3, so its member never needs to stop. */
+	fake_peer_join(2, "other", VCS_LEVEL_USER);
+
+	fake_remove_node(3, VCS_LEAVE_FAILED);
+	fake_publish_quorate(test);
+	vcs_fence_done(fake_method_await_request(test), VCS_FENCE_SUCCESS, "off");
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
+	spy_expect(test, a, "stop;");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "stop:2");
+	fake_peer_report_step(2, "fs", VCS_STEP_STOPPED);
+	spy_expect(test, a, "start 4.1 !3;");
+}
+
 /* Loss of quorum stops no listener, but no listener starts without quorum. */
 static void start_waits_for_quorum_test(struct kunit *test)
 {
@@ -711,6 +739,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(unfinished_change_is_reported_again_test),
 	KUNIT_CASE(result_of_interrupted_start_is_ignored_test),
 	KUNIT_CASE(lower_level_group_recovers_first_test),
+	KUNIT_CASE(lower_level_waits_for_higher_level_to_stop_test),
 	KUNIT_CASE(start_waits_for_quorum_test),
 	KUNIT_CASE(start_waits_for_fence_test),
 	KUNIT_CASE(new_wait_reason_resets_since_ms_test),

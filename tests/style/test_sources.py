@@ -22,8 +22,8 @@ pytestmark = pytest.mark.slow
 WITHOUT_SPDX = re.compile(r'LICENSES/|tests/stored/\d|.*\.(json|png|svg)$|patches/linux/.*\.patch$|'
                           r'debian/(changelog|copyright|source/format|.*\.doc-base)$')
 
-CONSUMER_FUNCTIONS_MAX = 12
-CONSUMER_CALLBACKS_MAX = 6
+CONSUMER_FUNCTIONS_MAX = 15
+CONSUMER_CALLBACKS_MAX = 7
 
 # Maps a retired term (a regex) to its replacement. Words that also have a valid use are omitted.
 RETIRED_TERMS = {

@@ -91,6 +91,9 @@ static int set_listen_error_extack(struct genl_info *info, int err)
 	case -EINVAL:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_LEVEL] ?: listener, err,
 				    "LEVEL, STORAGE_FENCE_OK, SELF_FENCE: must match the existing listener or group");
+	case -EPROTO:
+		return vcs_nl_error(info->extack, listener, err,
+				    "LISTENER: the group belongs to a kernel consumer with a version; use the same software on all nodes");
 	case -EPERM:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_SELF_FENCE],
 				    err,

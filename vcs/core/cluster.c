@@ -34,7 +34,8 @@ static void cluster_free(struct kref *ref)
 
 	vcs_subsys_destroy_all(cluster);
 	vcs_log_destroy(cluster);
-	vcs_view_put(rcu_dereference_protected(cluster->view, true));
+	/* A lockless reader would wait forever for the successor of a view without references. */
+	vcs_view_put(rcu_replace_pointer(cluster->view, NULL, true));
 	vcs_view_put(cluster->spare_view);
 	bitmap_free(cluster->suspects);
 	kvfree(cluster->departed);

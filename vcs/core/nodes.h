@@ -12,7 +12,7 @@ struct vcs_nodes {
 	struct vcs_node *list;
 	u32 nr;
 	u32 capacity;
-	u64 seq;	/* advances with each view and with each change of @list */
+	u64 seq;	/* advances with each view, completed fence and change of @list */
 };
 
 /* Describe the configured node or member with the lowest ID above @after. Returns 0 or -ENOENT. */

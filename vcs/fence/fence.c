@@ -51,6 +51,7 @@ static void announce_fence_state_locked(struct vcs_cluster *cluster,
 {
 	bool known = entry->local.since_ms;
 
+	cluster->nodes.seq += entry->state == VCS_FENCE_FENCED;
 	entry->local.since_ms = vcs_fence_now_ms();
 	if (!known)
 		entry->local.pending_since_ms = entry->local.since_ms;

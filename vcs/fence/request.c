@@ -69,7 +69,8 @@ static bool incarnation_has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 
 	if (vcs_view_member(vcs_current_view_locked(cluster), nodeid))
 		return false;
 	for (i = 0; i < nr; i++)
-		if (cluster->departed[i].incarnation == incarnation)
+		if (cluster->departed[i].nodeid == nodeid &&
+		    cluster->departed[i].incarnation == incarnation)
 			return cluster->departed[i].reason != VCS_LEAVE_CLEAN;
 	return false;
 }
@@ -188,6 +189,29 @@ int vcs_request_fence_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarn
 		return -ENOENT;
 	return fence_request_enqueue(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation,
 				     reason ?: "no reason given");
+}
+
+int vcs_ensure_fenced_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+			     bool storage_ok, const char *reason)
+{
+	const struct vcs_fence_entry *entry;
+	int err;
+
+	if (nodeid == cluster->local_nodeid)
+		return -EINVAL;
+	/* An entry for incarnation 0 says nothing about the incarnations that joined after it. */
+	if (!nodeid || !incarnation)
+		return -ESTALE;
+	entry = vcs_fence_list_find(&cluster->fences->list, nodeid, incarnation);
+	if (entry && vcs_fence_entry_is_complete(entry, storage_ok))
+		return 0;
+	err = vcs_request_fence_locked(cluster, nodeid, incarnation, reason);
+	if (err == -ENOENT && !incarnation_has_failed(cluster, nodeid, incarnation))
+		return -ESTALE;
+	if (err == -ENOENT)
+		err = fence_request_enqueue(cluster->fences, VCS_MSG_FENCE_REQUEST, nodeid,
+					    incarnation, reason ?: "no reason given");
+	return err ?: -EINPROGRESS;
 }
 
 int vcs_request_member_fence_locked(struct vcs_cluster *cluster, u32 nodeid,

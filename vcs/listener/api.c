@@ -3,7 +3,7 @@
  * The functions that a consumer calls on a registered listener: completion of stop() and start(),
  * withdrawal, fence requests and membership queries. vcs_listener_send() is in message.c.
  *
- * Locking: cluster.lock; the queries take no lock.
+ * Locking: cluster.lock, or RCU for the queries that are allowed in any context.
  */
 #include <linux/export.h>
 
@@ -15,19 +15,17 @@
 
 int vcs_listener_stopped(struct vcs_listener *listener)
 {
-	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
-	struct vcs_listener_state *st = listener->state;
+	struct vcs_listener_state *st = vcs_listener_lock(listener);
 	int err = -ESTALE;
 
-	if (!cluster)
+	if (!st)
 		return err;
-	mutex_lock(&cluster->lock);
 	if (st->phase == VCS_PHASE_STOPPING && st->call != VCS_CALL_STOP) {
 		vcs_listener_set_phase_locked(st, VCS_PHASE_BLOCKED);
-		vcs_subsys_notify_change_locked(cluster);
+		vcs_subsys_notify_change_locked(st->cluster);
 		err = 0;
 	}
-	mutex_unlock(&cluster->lock);
+	vcs_listener_unlock(st);
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_listener_stopped);
@@ -64,13 +62,11 @@ static void withdraw_or_evict_on_start_error_locked(struct vcs_listener_state *s
 
 int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, int error)
 {
-	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
-	struct vcs_listener_state *st = listener->state;
+	struct vcs_listener_state *st = vcs_listener_lock(listener);
 	int err = -ESTALE;
 
-	if (!cluster)
+	if (!st)
 		return err;
-	mutex_lock(&cluster->lock);
 	/*
 	 * Set has_completed_start even if the start was aborted, because the consumer may ignore
 	 * -ESTALE and begin to use shared resources.
@@ -78,59 +74,56 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
 	if (!error)
 		st->has_completed_start = true;
 	if (st->phase == VCS_PHASE_STARTING && st->call != VCS_CALL_START &&
-	    st->recovery_seq == id.seq && !cluster->self_evict_reason) {
+	    st->recovery_seq == id.seq && !st->cluster->self_evict_reason) {
 		if (error)
 			withdraw_or_evict_on_start_error_locked(st, error);
 		else
 			vcs_listener_set_phase_locked(st, VCS_PHASE_DONE);
-		vcs_subsys_notify_change_locked(cluster);
+		vcs_subsys_notify_change_locked(st->cluster);
 		err = 0;
 	}
-	mutex_unlock(&cluster->lock);
+	vcs_listener_unlock(st);
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_listener_done);
 
 void vcs_listener_withdraw(struct vcs_listener *listener)
 {
-	struct vcs_listener_state *st = listener->state;
-	struct vcs_cluster *cluster;
+	struct vcs_listener_state *st = vcs_listener_state_get(listener);
 
-	if (!st || vcs_listener_unlink_if_unattached(st))
+	if (!st)
 		return;
-	cluster = st->cluster;
-	mutex_lock(&cluster->lock);
-	if (!vcs_is_observer(st) && !vcs_listener_is_inactive(st)) {
+	if (vcs_listener_unlink_if_unattached(st))
+		goto put;
+	mutex_lock(&st->cluster->lock);
+	if (!vcs_is_observer(st) && !vcs_listener_is_inactive(st) && !list_empty(&st->node)) {
 		listener_withdraw_locked(st, 0);
-		vcs_subsys_notify_change_locked(cluster);
+		vcs_subsys_notify_change_locked(st->cluster);
 	}
-	/* ended() may unregister the listener while this function is waiting. */
-	kref_get(&st->ref);
-	mutex_unlock(&cluster->lock);
+	mutex_unlock(&st->cluster->lock);
 	if (current_work() != &st->work) {
 		lock_map_acquire(&st->calls);
 		lock_map_release(&st->calls);
 		flush_work(&st->work);
 	}
+put:
 	vcs_listener_state_put(st);
 }
 EXPORT_SYMBOL_GPL(vcs_listener_withdraw);
 
 void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cause)
 {
-	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
-	struct vcs_listener_state *st = listener->state;
+	struct vcs_listener_state *st = vcs_listener_lock(listener);
 
-	if (!cluster)
+	if (!st)
 		return;
 	cause = cause ?: "";
-	mutex_lock(&cluster->lock);
 	if (strncmp(st->consumer_wait, cause, VCS_NAME_MAX) && !list_empty(&st->node)) {
 		strscpy(st->consumer_wait, cause, sizeof(st->consumer_wait));
 		st->consumer_wait_since = ktime_get();
 		vcs_listener_post_event_locked(st);
 	}
-	mutex_unlock(&cluster->lock);
+	vcs_listener_unlock(st);
 }
 EXPORT_SYMBOL_GPL(vcs_listener_set_waiting_for);
 
@@ -148,36 +141,56 @@ static int request_self_eviction_locked(struct vcs_listener_state *st, u64 incar
 	return 0;
 }
 
+/* Like vcs_listener_lock(), but also returns NULL if this node is not a member, or is leaving. */
+static struct vcs_listener_state *listener_lock_if_member(const struct vcs_listener *listener)
+{
+	struct vcs_listener_state *st = vcs_listener_lock(listener);
+
+	if (!st || (!st->cluster->leaving && vcs_current_view_locked(st->cluster)))
+		return st;
+	vcs_listener_unlock(st);
+	return NULL;
+}
+
 int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, const char *reason)
 {
-	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+	struct vcs_listener_state *st = listener_lock_if_member(listener);
 	int err;
 
-	if (!cluster)
+	if (!st)
 		return -ENOTCONN;
-	mutex_lock(&cluster->lock);
-	if (cluster->leaving || !vcs_current_view_locked(cluster))
-		err = -ENOTCONN;
-	else if (nodeid == cluster->local_nodeid)
-		err = request_self_eviction_locked(listener->state, incarnation, reason);
+	if (nodeid == st->cluster->local_nodeid)
+		err = request_self_eviction_locked(st, incarnation, reason);
 	else
-		err = vcs_request_fence_locked(cluster, nodeid, incarnation, reason);
-	mutex_unlock(&cluster->lock);
+		err = vcs_request_fence_locked(st->cluster, nodeid, incarnation, reason);
+	vcs_listener_unlock(st);
 	return err == -ENOENT || err == -EINVAL ? -ESTALE : err;
 }
 EXPORT_SYMBOL_GPL(vcs_fence_node);
 
+int vcs_fence_peer(struct vcs_listener *listener, u32 nodeid, u64 incarnation, const char *reason)
+{
+	struct vcs_listener_state *st = listener_lock_if_member(listener);
+	int err;
+
+	if (!st)
+		return -ENOTCONN;
+	err = vcs_ensure_fenced_locked(st->cluster, nodeid, incarnation, st->storage_fence_ok,
+				       reason);
+	vcs_listener_unlock(st);
+	return err;
+}
+EXPORT_SYMBOL_GPL(vcs_fence_peer);
+
 int vcs_get_next_node(const struct vcs_listener *listener, u32 after, struct vcs_node *node)
 {
-	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
-	int err = -ENOTCONN;
+	struct vcs_listener_state *st = listener_lock_if_member(listener);
+	int err;
 
-	if (!cluster)
-		return err;
-	mutex_lock(&cluster->lock);
-	if (!cluster->leaving && vcs_current_view_locked(cluster))
-		err = vcs_nodes_get_next_locked(cluster, after, node);
-	mutex_unlock(&cluster->lock);
+	if (!st)
+		return -ENOTCONN;
+	err = vcs_nodes_get_next_locked(st->cluster, after, node);
+	vcs_listener_unlock(st);
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_get_next_node);
@@ -192,16 +205,26 @@ EXPORT_SYMBOL_GPL(vcs_get_node);
 
 bool vcs_is_quorate(const struct vcs_listener *listener)
 {
-	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+	struct vcs_cluster *cluster;
+	bool quorate;
 
-	return cluster && vcs_cluster_is_quorate(cluster);
+	rcu_read_lock();
+	cluster = vcs_listener_cluster(listener);
+	quorate = cluster && vcs_cluster_is_quorate(cluster);
+	rcu_read_unlock();
+	return quorate;
 }
 EXPORT_SYMBOL_GPL(vcs_is_quorate);
 
 const struct vcs_view *vcs_view_get(const struct vcs_listener *listener)
 {
-	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+	const struct vcs_view *view;
+	struct vcs_cluster *cluster;
 
-	return cluster ? vcs_cluster_view_get(cluster) : NULL;
+	rcu_read_lock();
+	cluster = vcs_listener_cluster(listener);
+	view = cluster ? vcs_cluster_view_get(cluster) : NULL;
+	rcu_read_unlock();
+	return view;
 }
 EXPORT_SYMBOL_GPL(vcs_view_get);

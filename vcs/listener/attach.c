@@ -46,21 +46,24 @@ static int listener_validate(const struct vcs_listener *listener)
 static int listener_alloc_private_state(struct vcs_listener *listener)
 {
 	int err = listener_validate(listener);
+	struct vcs_listener_state *st;
 
 	if (err)
 		return err;
-	listener->state = vcs_listener_state_alloc(listener, vcs_listener_callback_work);
-	if (!listener->state)
+	st = vcs_listener_state_alloc(listener, vcs_listener_callback_work);
+	if (!st)
 		return -ENOMEM;
-	listener->state->net = get_net(listener->net);
+	st->net = get_net(listener->net);
+	/* Pairs with the acquires in vcs_listener_state_get() and vcs_listener_cluster(). */
+	smp_store_release(&listener->state, st);
 	return 0;
 }
 
-static void listener_free_private_state(struct vcs_listener *listener)
+static void listener_free_private_state(struct vcs_listener *listener,
+					struct vcs_listener_state *st)
 {
-	struct vcs_listener_state *st = listener->state;
-
-	listener->state = NULL;
+	if (cmpxchg(&listener->state, st, NULL) != st)
+		return;
 	put_net(st->net);
 	vcs_listener_state_put(st);
 }
@@ -77,7 +80,7 @@ static int listener_check_can_attach_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
 	struct vcs_listener_state *other;
-	const struct vcs_group *group;
+	struct vcs_group *group;
 
 	vcs_listeners_for_each(other, cluster)
 		if (!strcmp(other->name, st->name))
@@ -93,8 +96,14 @@ static int listener_check_can_attach_locked(struct vcs_listener_state *st)
 	    (cluster->options.on_eviction == VCS_ON_EVICTION_STOP || !cluster->may_reboot))
 		return -EPERM;
 	group = vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
-	return group && (group->level != st->level ||
-			 group->storage_fence_ok != st->storage_fence_ok) ? -EINVAL : 0;
+	if (!group)
+		return 0;
+	/* If this node's previous listener is still leaving, the group may end with it. */
+	if (group->version != st->version &&
+	    !vcs_group_find_slot(group, cluster->local_nodeid, cluster->incarnation))
+		return -EPROTO;
+	return group->level != st->level || group->storage_fence_ok != st->storage_fence_ok ?
+	       -EINVAL : 0;
 }
 
 static void listener_insert_locked(struct vcs_listener_state *st)
@@ -262,7 +271,7 @@ int vcs_listener_register_and_attach(struct vcs_cluster *cluster, struct vcs_lis
 	mutex_unlock(&cluster->lock);
 	memalloc_noio_restore(noio);
 	if (err)
-		listener_free_private_state(listener);
+		listener_free_private_state(listener, listener->state);
 	return err;
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_register_and_attach);
@@ -303,13 +312,14 @@ static void listener_wait_for_callbacks(struct vcs_listener_state *st)
 
 void vcs_unregister_listener(struct vcs_listener *listener)
 {
-	struct vcs_listener_state *st = listener->state;
+	struct vcs_listener_state *st = vcs_listener_state_get(listener);
 
 	if (!st)
 		return;
 	if (!vcs_listener_unlink_if_unattached(st)) {
-		if (!listener_begin_unregistration(st))
-			return;
+		/* A callback leaves the rest to the thread that is waiting for that callback. */
+		if (!listener_begin_unregistration(st) && current_work() == &st->work)
+			goto put;
 		listener_wait_for_callbacks(st);
 		mutex_lock(&st->cluster->lock);
 		if (st->cluster->state != VCS_CLUSTER_LEFT && !list_empty(&st->node))
@@ -318,6 +328,8 @@ void vcs_unregister_listener(struct vcs_listener *listener)
 		vcs_listener_detach_locked(st);
 		mutex_unlock(&st->cluster->lock);
 	}
-	listener_free_private_state(listener);
+	listener_free_private_state(listener, st);
+put:
+	vcs_listener_state_put(st);
 }
 EXPORT_SYMBOL_GPL(vcs_unregister_listener);

@@ -187,7 +187,7 @@ bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid, u64 inc
 }
 
 static struct vcs_group *group_create(struct vcs_groups *groups, const char *name,
-				      u32 level, bool storage_fence_ok)
+				      u32 level, bool storage_fence_ok, u32 version)
 {
 	struct vcs_group *group;
 	u32 nr_user_groups = 0;
@@ -202,6 +202,7 @@ static struct vcs_group *group_create(struct vcs_groups *groups, const char *nam
 			continue;
 		strscpy(group->name, name, sizeof(group->name));
 		group->level = level;
+		group->version = version;
 		group->storage_fence_ok = storage_fence_ok;
 		return group;
 	}
@@ -218,16 +219,18 @@ static struct vcs_slot *group_find_slot_for_joiner(struct vcs_group *group)
 }
 
 int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
-		    bool storage_fence_ok, u32 nodeid, u64 incarnation,
+		    bool storage_fence_ok, u32 version, u32 nodeid, u64 incarnation,
 		    u32 listener)
 {
 	struct vcs_group *group = vcs_groups_find(groups, name);
 	struct vcs_slot *slot;
 
 	if (!group)
-		group = group_create(groups, name, level, storage_fence_ok);
+		group = group_create(groups, name, level, storage_fence_ok, version);
 	if (!group)
 		return -ENOSPC;
+	if (group->version != version)
+		return -EPROTO;
 	if (group->level != level || group->storage_fence_ok != storage_fence_ok)
 		return -EINVAL;
 	slot = vcs_group_find_slot(group, nodeid, incarnation);
@@ -461,6 +464,23 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 	return fences->overflow;
 }
 
+/* True if a member of @group has departed, with at least the state @how, and also from @other. */
+static bool groups_lost_same_node(const struct vcs_group *group, enum vcs_slot_state how,
+				  const struct vcs_group *other)
+{
+	const struct vcs_slot *a, *b;
+
+	vcs_group_for_each(a, group) {
+		if (a->state < how)
+			continue;
+		vcs_group_for_each(b, other)
+			if (vcs_slot_has_departed(b) && a->nodeid == b->nodeid &&
+			    a->incarnation == b->incarnation)
+				return true;
+	}
+	return false;
+}
+
 /*
  * True if @group must wait for @lower, a lower-level group that is recovering from the same
  * departure.
@@ -472,20 +492,23 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 static bool group_waits_for_lower_level(const struct vcs_group *group,
 					const struct vcs_group *lower)
 {
-	const struct vcs_slot *a, *b;
-
 	if (lower->level >= group->level || vcs_group_is_running(lower) ||
 	    (group->finished_seq && !lower->finished_seq))
 		return false;
-	vcs_group_for_each(a, group) {
-		if (!vcs_slot_has_departed(a))
-			continue;
-		vcs_group_for_each(b, lower)
-			if (vcs_slot_has_departed(b) && a->nodeid == b->nodeid &&
-			    a->incarnation == b->incarnation)
-				return true;
-	}
-	return false;
+	return groups_lost_same_node(group, VCS_SLOT_LEFT, lower);
+}
+
+/*
+ * Return a member of @higher that must stop before @group may release what a failed node held
+ * (safety.rst, G10), or NULL. This cannot deadlock, because a stop waits for nothing.
+ */
+static const struct vcs_slot *find_unstopped_higher_level(const struct vcs_group *group,
+							  const struct vcs_group *higher)
+{
+	if (higher->level <= group->level || vcs_group_is_running(higher) ||
+	    !groups_lost_same_node(group, VCS_SLOT_FAILED, higher))
+		return NULL;
+	return vcs_group_find_lagging_member(higher, VCS_STEP_STOPPED);
 }
 
 enum vcs_wait_cond vcs_group_get_wait_reason(const struct vcs_groups *groups,
@@ -503,6 +526,11 @@ enum vcs_wait_cond vcs_group_get_wait_reason(const struct vcs_groups *groups,
 	if (group_waits_for_fence(group, fences, nodeid))
 		return VCS_WAIT_FENCE;
 	vcs_groups_for_each(other, groups) {
+		slot = find_unstopped_higher_level(group, other);
+		if (slot) {
+			*nodeid = slot->nodeid;
+			return VCS_WAIT_STOP;
+		}
 		if (!group_waits_for_lower_level(group, other))
 			continue;
 		*lower = other->name;

@@ -70,6 +70,7 @@ struct vcs_group {
 	/* The name of the group, or an empty string if this entry is unused. */
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	u32 level;		/* enum vcs_level */
+	u32 version;		/* see vcs_listener.version */
 	bool storage_fence_ok;	/* storage fencing suffices for this group */
 	u64 recovery_seq;	/* sequence number of the latest recovery */
 	u64 finished_seq;	/* sequence number of the latest finished recovery, or 0 */
@@ -133,10 +134,11 @@ const struct vcs_slot *vcs_group_find_lagging_member(const struct vcs_group *gro
 /*
  * Add a joining listener, creating the group if necessary. Returns -EALREADY if the listener has
  * already joined, -EBUSY if an earlier listener of that node has not left, -EINVAL if @level or
- * @storage_fence_ok differs from the group's, or -ENOSPC if there are too many groups or members.
+ * @storage_fence_ok differs from the group's, -EPROTO if @version does, or -ENOSPC if there are too
+ * many groups or members.
  */
 int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
-		    bool storage_fence_ok, u32 nodeid, u64 incarnation,
+		    bool storage_fence_ok, u32 version, u32 nodeid, u64 incarnation,
 		    u32 listener);
 /* Remove a listener. @how is VCS_SLOT_LEFT, or VCS_SLOT_WITHDRAWN if its state needs recovery. */
 int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
@@ -180,7 +182,7 @@ void vcs_group_set_nr_msgs_read(const struct vcs_group *group, struct vcs_slot *
 
 enum vcs_wait_cond {
 	VCS_WAIT_NONE,
-	VCS_WAIT_STOP,		/* a member has not stopped */
+	VCS_WAIT_STOP,		/* a member, possibly of a higher level, has not stopped */
 	VCS_WAIT_FENCE,		/* a node is not fenced yet */
 	VCS_WAIT_LOWER_LEVEL,	/* a lower-level group is still recovering */
 };

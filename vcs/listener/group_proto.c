@@ -6,6 +6,12 @@
  * A view change may drop a message, so each join, leave or progress report is resent until it has
  * taken effect in the group state. At most one message of each of these types is in flight.
  *
+ * A core without VCS_FORMAT_VERSIONS would admit any listener to a group that has a version, so it
+ * must never hold the state of such a group (safety.rst, G11). A join with a version is therefore
+ * sent only once all members have shown that they support the format. To make them show it, the
+ * joiner sends an empty GROUP_LEAVE, which every core accepts and the newer ones answer in kind. An
+ * older core that joins later is evicted at the start of the state transfer.
+ *
  * Locking: cluster.lock.
  */
 #include <linux/kernel.h>
@@ -28,12 +34,16 @@ struct wire_step {
 	u8 step;
 } __packed;
 
+/* In wire_join.level: a __le32 version follows the name. */
+#define WIRE_JOIN_HAS_VERSION	0x80
+
 struct wire_join {
 	u8 level;
 	u8 storage_fence_ok;
 	__le32 listener;
 	u8 name_len;
-	char name[VCS_LISTENER_NAME_MAX];	/* only @name_len bytes are sent */
+	/* @name_len bytes, and then the version if there is one */
+	char name[VCS_LISTENER_NAME_MAX + sizeof(__le32)];
 } __packed;
 
 struct wire_leave {
@@ -174,7 +184,7 @@ u32 vcs_groups_list_members_locked(struct vcs_cluster *cluster,
 
 static void apply_join_locked(struct vcs_cluster *cluster,
 			      const struct vcs_member *from, const char *name,
-			      const struct wire_join *wire)
+			      const struct wire_join *wire, u32 version)
 {
 	u32 listener = le32_to_cpu(wire->listener);
 	struct vcs_listener_state *st;
@@ -184,13 +194,14 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 	if (!vcs_fence_list_find(vcs_cluster_fence_list_locked(cluster), from->nodeid,
 				 from->incarnation))
 		err = vcs_groups_join(cluster->groups, name, wire->level,
-				      wire->storage_fence_ok, from->nodeid,
+				      wire->storage_fence_ok, version, from->nodeid,
 				      from->incarnation, listener);
 	/*
-	 * Reject a local listener only if its join failed with -EINVAL or -ENOSPC. With any other
-	 * error, the listener's join request has already taken effect or will be sent again.
+	 * With any other error, the listener's join request has already taken effect or will be
+	 * sent again.
 	 */
-	if ((err != -EINVAL && err != -ENOSPC) || from->nodeid != cluster->local_nodeid)
+	if ((err != -EINVAL && err != -EPROTO && err != -ENOSPC) ||
+	    from->nodeid != cluster->local_nodeid)
 		return;
 	st = vcs_listener_find_locked(cluster, listener);
 	if (st && !vcs_listener_is_inactive(st))
@@ -204,18 +215,23 @@ static void receive_joins_locked(struct vcs_cluster *cluster,
 	const size_t head = offsetof(struct wire_join, name);
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	struct wire_join wire;
-	u32 pos;
+	u32 pos, tail;
 
-	for (pos = 0; pos + head <= bytes->len; pos += head + wire.name_len) {
+	for (pos = 0; pos + head <= bytes->len; pos += head + wire.name_len + tail) {
+		__le32 version = 0;
+
 		memcpy(&wire, bytes->data + pos, head);
+		tail = wire.level & WIRE_JOIN_HAS_VERSION ? sizeof(version) : 0;
+		wire.level &= ~WIRE_JOIN_HAS_VERSION;
 		if (wire.name_len > VCS_LISTENER_NAME_MAX ||
-		    wire.name_len > bytes->len - pos - head)
+		    wire.name_len + tail > bytes->len - pos - head)
 			return;
+		memcpy(&version, bytes->data + pos + head + wire.name_len, tail);
 		memcpy(name, bytes->data + pos + head, wire.name_len);
 		name[wire.name_len] = '\0';
 		if (vcs_listener_name_is_valid(name) &&
 		    wire.level < VCS_LEVEL_OBSERVER)
-			apply_join_locked(cluster, from, name, &wire);
+			apply_join_locked(cluster, from, name, &wire, le32_to_cpu(version));
 	}
 }
 
@@ -291,6 +307,11 @@ static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 						 &cluster->listeners->joins_generation);
 		break;
 	case VCS_MSG_GROUP_LEAVE:
+		if (!msg->bytes.len) {
+			cluster->listeners->formats_wanted_generation =
+				vcs_current_view_locked(cluster)->generation;
+			break;
+		}
 		receive_leaves_locked(cluster, from, &msg->bytes);
 		clear_own_batch_in_flight_locked(cluster, nodeid,
 						 &cluster->listeners->leaves_generation);
@@ -322,6 +343,13 @@ static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 	return err;
 }
 
+static noinline int evict_cores_without_versions_locked(struct vcs_cluster *cluster)
+{
+	struct vcs_msg msg = { .type = VCS_MSG_DIVERGED, .reason = VCS_REASON_TOO_OLD };
+
+	return vcs_outbox_queue_locked(cluster, &msg);
+}
+
 static int send_sync_group_msg_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
 {
 	const struct vcs_group *group = &cluster->groups->groups[index];
@@ -330,6 +358,8 @@ static int send_sync_group_msg_locked(struct vcs_cluster *cluster, u64 generatio
 		.generation = generation,
 		.index = index,
 		.level = group->level,
+		.version = group->version,
+		.format = group->version ? VCS_FORMAT_VERSIONS : 0,
 		.flags = group->storage_fence_ok ? VCS_SYNC_STORAGE_FENCE_OK : 0,
 		.recovery_seq = group->recovery_seq,
 		.finished_seq = group->finished_seq,
@@ -387,6 +417,11 @@ static int groups_send_state_locked(struct vcs_cluster *cluster, u64 generation,
 		part = *cursor % parts;
 		if (!*cluster->groups->groups[index].name)
 			continue;
+		if (!part && cluster->groups->groups[index].version) {
+			err = evict_cores_without_versions_locked(cluster);
+			if (err)
+				return err;
+		}
 		if (part)
 			err = send_sync_slots_msg_locked(cluster, generation, index,
 							 (part - 1) * SLOTS_PER_MSG);
@@ -435,6 +470,7 @@ static void groups_apply_state_msg_locked(struct vcs_cluster *cluster, const str
 	}
 	strscpy(group->name, msg->name, sizeof(group->name));
 	group->level = msg->level;
+	group->version = msg->version;
 	group->storage_fence_ok = msg->flags & VCS_SYNC_STORAGE_FENCE_OK;
 	group->recovery_seq = msg->recovery_seq;
 	group->finished_seq = msg->finished_seq;
@@ -463,7 +499,21 @@ static void groups_destroy(struct vcs_cluster *cluster)
 	cluster->groups = NULL;
 }
 
+/* Once in a view, and only if a member wants to know, show which formats this node supports. */
+static noinline void show_formats_locked(struct vcs_cluster *cluster)
+{
+	struct vcs_listeners *listeners = cluster->listeners;
+	struct vcs_msg msg = { .type = VCS_MSG_GROUP_LEAVE, .bytes.data = "" };
+	u64 wanted = listeners->formats_wanted_generation;
+
+	if (wanted != listeners->format_sent_generation && vcs_sync_is_done_locked(cluster) &&
+	    wanted == vcs_current_view_locked(cluster)->generation &&
+	    !vcs_outbox_queue_locked(cluster, &msg))
+		listeners->format_sent_generation = wanted;
+}
+
 static const struct vcs_subsys groups_subsys = {
+	.changed_locked = show_formats_locked,
 	.destroy = groups_destroy,
 };
 
@@ -521,18 +571,20 @@ static bool group_batch_append(struct group_batch *batch, const void *data, size
 	return true;
 }
 
-static bool batch_add_join(struct group_batch *joins, const char *name,
-			   u32 level, bool storage_fence_ok, u32 listener)
+static bool batch_add_join(struct group_batch *joins, const struct vcs_listener_state *st)
 {
+	__le32 version = cpu_to_le32(st->version);
 	struct wire_join wire = {
-		.level = level,
-		.storage_fence_ok = storage_fence_ok,
-		.listener = cpu_to_le32(listener),
-		.name_len = strlen(name),
+		.level = st->level | (version ? WIRE_JOIN_HAS_VERSION : 0),
+		.storage_fence_ok = st->storage_fence_ok,
+		.listener = cpu_to_le32(st->number),
+		.name_len = strlen(st->name),
 	};
 
-	memcpy(wire.name, name, wire.name_len);
-	return group_batch_append(joins, &wire, offsetof(typeof(wire), name) + wire.name_len);
+	memcpy(wire.name, st->name, wire.name_len);
+	memcpy(wire.name + wire.name_len, &version, sizeof(version));
+	return group_batch_append(joins, &wire, offsetof(typeof(wire), name) + wire.name_len +
+						(version ? sizeof(version) : 0));
 }
 
 static bool batch_add_leave(struct group_batch *leaves, u32 listener, bool withdrawn)
@@ -579,6 +631,15 @@ static bool may_request_join_locked(struct vcs_cluster *cluster, struct vcs_grou
 
 	return !vcs_fence_list_find(vcs_cluster_fence_list_locked(cluster), nodeid, incarnation) &&
 	       !(group && vcs_group_find_slot(group, nodeid, incarnation));
+}
+
+static void maybe_add_join_locked(const struct vcs_listener_state *st, u64 generation,
+				  struct group_batch *joins)
+{
+	if (st->version && vcs_member_without_format_locked(st->cluster, VCS_FORMAT_VERSIONS))
+		st->cluster->listeners->formats_wanted_generation = generation;
+	else
+		batch_add_join(joins, st);
 }
 
 static void maybe_add_progress_report_locked(struct vcs_listener_state *st,
@@ -650,9 +711,9 @@ static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 
 		else if (listeners->joins_generation != generation &&
 			 may_request_join_locked(cluster, group) &&
 			 !vcs_unfence_pending_method_locked(cluster))
-			batch_add_join(&joins, st->name, st->level, st->storage_fence_ok,
-				       st->number);
+			maybe_add_join_locked(st, generation, &joins);
 	}
+	show_formats_locked(cluster);
 	if (joins.len && !batch_send_locked(cluster, VCS_MSG_GROUP_JOIN, &joins))
 		listeners->joins_generation = generation;
 	if (steps.len && listeners->steps_generation != generation &&

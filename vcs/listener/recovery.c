@@ -22,6 +22,7 @@
 #include "fence/fence.h"
 #include "fence/request.h"
 #include "fence/unfence.h"
+#include "msg/codec.h"
 #include "msg/msg.h"
 #include "group_proto.h"
 #include "message.h"
@@ -69,9 +70,10 @@ static void format_finish_wait_reason(const struct vcs_group *group, char *wait_
  *	sync		state transfer to new members is in progress
  *	quorum		the cluster is not quorate
  *	unfence:NAME	this fence method has not unfenced the local node yet
+ *	upgrade:N	the listener has a version, and node N has not shown that it supports that
  *	group		the listener's request to join its group is pending
  *	recovery	the group must finish its current recovery before admitting the listener
- *	stop:N		node N has not stopped
+ *	stop:N		node N has not stopped, in this group or in a higher-level one
  *	fence:N		node N is not fenced yet; 0 if the node is unknown
  *	recovery:NAME	this lower-level group is still recovering from the same departure
  *	start:N		node N has not completed its start
@@ -83,10 +85,13 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 	struct vcs_cluster *cluster = st->cluster;
 	const struct vcs_slot *slot;
 	struct vcs_group *group;
+	u32 old_node = 0;
 
 	lockdep_assert_held(&cluster->lock);
 	*wait_cond = '\0';
 	slot = vcs_find_local_slot_locked(cluster, st->name, st->number, &group);
+	if (!slot && st->version && vcs_current_view_locked(cluster))
+		old_node = vcs_member_without_format_locked(cluster, VCS_FORMAT_VERSIONS);
 	if (!vcs_current_view_locked(cluster))
 		strscpy(wait_cond, "join", size);
 	else if (cluster->state != VCS_CLUSTER_MEMBER)
@@ -97,6 +102,8 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 		strscpy(wait_cond, "quorum", size);
 	else if (!slot && not_unfenced)
 		snprintf(wait_cond, size, "unfence:%s", not_unfenced);
+	else if (old_node)
+		snprintf(wait_cond, size, "upgrade:%u", old_node);
 	else if (!slot)
 		strscpy(wait_cond, "group", size);
 	else if (slot->state == VCS_SLOT_JOINING)

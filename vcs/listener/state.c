@@ -4,7 +4,9 @@
  * reject the listener.
  *
  * The registration holds one reference to the object, and the listener's work item holds another
- * while queued. The consumer's struct vcs_listener is not accessed after unregistration.
+ * while queued. So does each call of the consumer, which may race with unregistration. The object
+ * and the cluster are freed through RCU, for the queries that take no reference. The consumer's
+ * struct vcs_listener is not accessed after unregistration.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
@@ -51,6 +53,7 @@ struct vcs_listener_state *vcs_listener_state_alloc(struct vcs_listener *listene
 	strscpy(st->cluster_name, listener->cluster, sizeof(st->cluster_name));
 	strscpy(st->name, listener->name, sizeof(st->name));
 	st->level = listener->level;
+	st->version = listener->version;
 	st->storage_fence_ok = listener->storage_fence_ok;
 	st->self_fence = listener->self_fence;
 	st->phase = VCS_PHASE_BLOCKED;
@@ -80,7 +83,43 @@ static void listener_state_free(struct kref *ref)
 	free_messages(&st->outbox);
 	kfree(st->reading);
 	vcs_cluster_put(st->cluster);
-	kfree(st);
+	kfree_rcu(st, rcu);
+}
+
+struct vcs_listener_state *vcs_listener_state_get(const struct vcs_listener *listener)
+{
+	struct vcs_listener_state *st;
+
+	rcu_read_lock();
+	/* Pairs with the releases in attach.c. After NULL, the caller may free @listener. */
+	st = smp_load_acquire(&listener->state);
+	if (st && !kref_get_unless_zero(&st->ref))
+		st = NULL;
+	rcu_read_unlock();
+	return st;
+}
+
+struct vcs_listener_state *vcs_listener_lock(const struct vcs_listener *listener)
+{
+	struct vcs_listener_state *st = vcs_listener_state_get(listener);
+
+	if (!st)
+		return NULL;
+	/* Pairs with the release in listener_attach_locked(). */
+	if (smp_load_acquire(&st->cluster)) {
+		mutex_lock(&st->cluster->lock);
+		if (!st->unregistering || !list_empty(&st->node))
+			return st;
+		mutex_unlock(&st->cluster->lock);
+	}
+	vcs_listener_state_put(st);
+	return NULL;
+}
+
+void vcs_listener_unlock(struct vcs_listener_state *st)
+{
+	mutex_unlock(&st->cluster->lock);
+	vcs_listener_state_put(st);
 }
 
 void vcs_listener_queue_work_locked(struct vcs_listener_state *st)
@@ -240,8 +279,14 @@ static const char *listener_rejection_text(int error)
 
 void vcs_listener_reject_locked(struct vcs_listener_state *st, int error)
 {
-	vcs_log(st->cluster, VCS_LOG_LISTENER, 0, 0, "listener %s rejected: %s", st->name,
-		listener_rejection_text(error));
+	if (error == -EPROTO)
+		vcs_log(st->cluster, VCS_LOG_LISTENER, 0, 0,
+			"listener %s rejected: it has version %u, but its group has version %u; run the same release on all nodes",
+			st->name, st->version,
+			vcs_groups_find(vcs_cluster_groups_locked(st->cluster), st->name)->version);
+	else
+		vcs_log(st->cluster, VCS_LOG_LISTENER, 0, 0, "listener %s rejected: %s", st->name,
+			listener_rejection_text(error));
 	vcs_listener_detach_locked(st);
 	st->phase = VCS_PHASE_EVICTED;
 	vcs_listener_queue_ended_cb_locked(st, error);

@@ -42,6 +42,7 @@ struct vcs_group_message {
 };
 
 struct vcs_listener_state {
+	struct rcu_head rcu;
 	struct kref ref;
 	/*
 	 * Holds a cluster reference. NULL while the listener is waiting for this node to join, and
@@ -57,6 +58,7 @@ struct vcs_listener_state {
 	char cluster_name[VCS_NAME_MAX + 1];
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	enum vcs_level level;
+	u32 version;
 	bool storage_fence_ok;
 	bool self_fence;
 	struct work_struct work;	/* runs callbacks; holds a reference while queued */
@@ -128,6 +130,9 @@ struct vcs_listeners {
 	u64 joins_generation;
 	u64 leaves_generation;
 	u64 steps_generation;
+	/* The last view generations in which formats were asked for, and this node's was sent: */
+	u64 formats_wanted_generation;
+	u64 format_sent_generation;
 	struct vcs_hostnames hostnames;
 	struct work_struct recovery_work;	/* holds a cluster reference while queued */
 	struct delayed_work timeout_work;	/* holds a cluster reference while queued */
@@ -148,13 +153,27 @@ static inline bool vcs_listener_is_inactive(const struct vcs_listener_state *st)
 	       st->phase == VCS_PHASE_WITHDRAWN;
 }
 
-/* Return the cluster of @listener, or NULL if the listener is not attached to a cluster. */
+/*
+ * Return the cluster of @listener, or NULL if the listener is not attached to a cluster. If the
+ * listener can be unregistered meanwhile, call this and use the result under rcu_read_lock().
+ */
 static inline struct vcs_cluster *vcs_listener_cluster(const struct vcs_listener *listener)
 {
+	/* Pairs with the release in listener_alloc_private_state(). */
+	struct vcs_listener_state *st = smp_load_acquire(&listener->state);
+
 	/* Pairs with the release in listener_attach_locked(). */
-	return listener->state ? smp_load_acquire(&listener->state->cluster) : NULL;
+	return st ? smp_load_acquire(&st->cluster) : NULL;
 }
 
+/* Take a reference to the state of @listener. Returns NULL if the listener is not registered. */
+struct vcs_listener_state *vcs_listener_state_get(const struct vcs_listener *listener);
+/*
+ * Like vcs_listener_state_get(), but also take cluster.lock. Also returns NULL if the listener is
+ * still waiting for its cluster.
+ */
+struct vcs_listener_state *vcs_listener_lock(const struct vcs_listener *listener);
+void vcs_listener_unlock(struct vcs_listener_state *st);
 bool vcs_listener_name_is_valid(const char *name);
 struct vcs_listener_state *vcs_listener_state_alloc(struct vcs_listener *listener, work_func_t fn);
 void vcs_listener_state_put(struct vcs_listener_state *st);

@@ -27,6 +27,7 @@ struct field {
 	/* The largest valid value of a FIELD_U8, or the buffer size of a FIELD_STRING. */
 	u16 max;
 	bool nonzero;
+	u8 since;	/* the first format that has this field, or 0 */
 };
 
 enum field_name {
@@ -46,6 +47,7 @@ enum field_name {
 	F_CAPABLE,
 	F_INDEX,
 	F_LEVEL,
+	F_VERSION,
 	F_LISTENER,
 	F_FAILED,
 	F_RECOVERY_SEQ,
@@ -82,6 +84,7 @@ static const struct field fields[] = {
 	[F_CAPABLE] = FIELD(capable, FIELD_U8, .max = 1),
 	[F_INDEX] = FIELD(index, FIELD_U32),
 	[F_LEVEL] = FIELD(level, FIELD_U8, .max = VCS_LEVEL_OBSERVER - 1),
+	[F_VERSION] = FIELD(version, FIELD_U32, .since = VCS_FORMAT_VERSIONS),
 	[F_LISTENER] = FIELD(listener, FIELD_U32),
 	[F_FAILED] = FIELD(failed, FIELD_U8, .max = 1),
 	[F_RECOVERY_SEQ] = FIELD(recovery_seq, FIELD_U64),
@@ -122,7 +125,7 @@ static const u8 layouts[VCS_MSG_NR_TYPES][16] = {
 	},
 	[VCS_MSG_SYNC_GROUP] = {
 		F_GENERATION, F_INDEX, F_LEVEL, F_FLAGS, F_RECOVERY_SEQ, F_FINISHED_SEQ, F_MESSAGES,
-		F_HELD, F_NAME,
+		F_HELD, F_NAME, F_VERSION,
 	},
 	[VCS_MSG_SYNC_SLOTS] = { F_GENERATION, F_INDEX, F_BYTES },
 	[VCS_MSG_SYNC_END] = { F_GENERATION, F_FLAGS },
@@ -248,6 +251,8 @@ int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data, size_t size
 		const void *value = (const u8 *)msg + field->offset;
 		size_t len = field_len(field, value);
 
+		if (format < field->since)
+			continue;
 		if (len > size - pos)
 			return -EMSGSIZE;
 		field_encode(field, out + pos, value, len);
@@ -321,9 +326,11 @@ int vcs_msg_decode(struct vcs_msg *msg, const void *data, size_t len)
 	msg->max_format = in[2];
 	for (layout = layouts[in[0]]; *layout != F_END; layout++) {
 		const struct field *field = &fields[*layout];
-		int consumed = field_decode(field, (u8 *)msg + field->offset,
-					    in + pos, len - pos);
+		int consumed;
 
+		if (msg->format < field->since)
+			continue;
+		consumed = field_decode(field, (u8 *)msg + field->offset, in + pos, len - pos);
 		if (consumed < 0)
 			return consumed;
 		pos += consumed;

@@ -15,7 +15,15 @@
  * each provider.
  */
 #define VCS_FORMAT_FIRST	2
-#define VCS_FORMAT_LAST		2
+#define VCS_FORMAT_LAST		3
+/* The first format in which a group can have a version; see listener/group_proto.c. */
+#define VCS_FORMAT_VERSIONS	3
+
+/*
+ * A VCS_MSG_DIVERGED with exactly this reason evicts only the nodes that lack VCS_FORMAT_VERSIONS,
+ * which log the text. It is part of the wire format.
+ */
+#define VCS_REASON_TOO_OLD	"a group in this cluster needs a newer release; upgrade this node"
 
 /* Bytes before the slots in a SYNC_SLOTS message: header, generation and index. */
 #define VCS_SYNC_SLOTS_HEADER_LEN	(3 + 8 + 4)
@@ -59,7 +67,7 @@ struct vcs_bytes {
 /* A decoded message of any type. Fields that the type does not use are zero. */
 struct vcs_msg {
 	enum vcs_msg_type type;
-	/* Format version of the message. Set by the decoder. */
+	/* Format version of the message. Set by the decoder; a sender may set a minimum. */
 	u32 format;
 	/* Newest format version that the sender supports. Set by the decoder. */
 	u32 max_format;
@@ -84,6 +92,7 @@ struct vcs_msg {
 	u64 generation;
 	u32 index;			/* index in vcs_groups.groups */
 	u32 level;
+	u32 version;
 	u32 listener;
 	u32 failed;			/* 1 if the fence target has already failed */
 	u64 recovery_seq;

@@ -301,6 +301,18 @@ static u8 newest_common_wire_format_locked(struct vcs_cluster *cluster)
 	return max_t(u8, format, VCS_FORMAT_FIRST);
 }
 
+u32 vcs_member_without_format_locked(struct vcs_cluster *cluster, u8 format)
+{
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
+	const struct vcs_member *m;
+
+	vcs_view_for_each(m, view)
+		if (m->nodeid != cluster->local_nodeid &&
+		    cluster->outbox->max_format[m - view->members] < format)
+			return m->nodeid;
+	return 0;
+}
+
 int vcs_outbox_queue_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
 	u32 max = msg->type == VCS_MSG_GROUP_MESSAGE ? OUTBOX_GROUP_MESSAGES_MAX :
@@ -325,8 +337,8 @@ int vcs_outbox_queue_locked(struct vcs_cluster *cluster, const struct vcs_msg *m
 	item = mempool_alloc(outbox->pool, GFP_NOWAIT | __GFP_NOWARN);
 	if (!item)
 		return outbox_schedule_retry(outbox, -ENOMEM);
-	len = vcs_msg_encode(msg, newest_common_wire_format_locked(cluster), item->data,
-			     VCS_MSG_BODY_MAX);
+	len = vcs_msg_encode(msg, max_t(u8, msg->format, newest_common_wire_format_locked(cluster)),
+			     item->data, VCS_MSG_BODY_MAX);
 	if (len < 0) {
 		mempool_free(item, outbox->pool);
 		return len;
@@ -494,6 +506,8 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 	struct vcs_sync *sync = cluster->sync;
 
 	lockdep_assert_held(&cluster->lock);
+	if (msg->type == VCS_MSG_DIVERGED) /* VCS_REASON_TOO_OLD is meant for other nodes */
+		return 0;
 	if (msg->type < VCS_MSG_SYNC_CAPABLE || msg->type > VCS_MSG_SYNC_END)
 		return msg_call_handler_locked(cluster, from, msg);
 	switch (vcs_sync_rule_apply_msg(&sync->rule, from, msg)) {
@@ -567,7 +581,7 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	trace_vcs_msg(cluster->name, from, vcs_msg_type_str(msg.type),
 		      msg.format, len, err);
 
-	if (!err && msg.type == VCS_MSG_DIVERGED) {
+	if (!err && msg.type == VCS_MSG_DIVERGED && strcmp(msg.reason, VCS_REASON_TOO_OLD)) {
 		strscpy(outbox->violation, *msg.reason ? msg.reason : "message order has diverged",
 			sizeof(outbox->violation));
 		self_evict_on_provider_violation_locked(outbox);

@@ -24,6 +24,8 @@ int vcs_outbox_queue_locked(struct vcs_cluster *cluster, const struct vcs_msg *m
 /* Empty the outbox. Call before the fencing and state transfer code sees a new view. */
 void vcs_outbox_apply_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */
+/* Return another member that has not shown in this view that it supports @format, or 0. */
+u32 vcs_member_without_format_locked(struct vcs_cluster *cluster, u8 format);
 
 /*
  * Decode and dispatch a message from the member @from. Returns 0, -EPROTO if the message is

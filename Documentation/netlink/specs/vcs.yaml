@@ -1353,9 +1353,10 @@ operations:
 
         Errors: EBUSY, another client has the listener; EEXIST, a kernel
         listener has the name; EINVAL, the group has a different level or
-        fencing requirement; EPERM, self-fence is set but rebooting is not
-        allowed; ESHUTDOWN, this node is leaving; EOPNOTSUPP, the provider lacks
-        agreed messages; EAGAIN, the listener is being released, so retry.
+        fencing requirement; EPROTO, the group has a version; EPERM, self-fence
+        is set but rebooting is not allowed; ESHUTDOWN, this node is leaving;
+        EOPNOTSUPP, the provider lacks agreed messages; EAGAIN, the listener is
+        being released, so retry.
       attribute-set: vcs
       flags: [admin-perm]
       do:

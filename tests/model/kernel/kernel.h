@@ -247,6 +247,7 @@ void emergency_restart(void);
 #define smp_load_acquire(p)	__atomic_load_n(p, __ATOMIC_ACQUIRE)
 /* Earlier memory accesses cannot be reordered after this store. */
 #define smp_store_release(p, to) __atomic_store_n(p, to, __ATOMIC_RELEASE)
+#define cmpxchg(p, old, to)	__sync_val_compare_and_swap(p, old, to)
 
 typedef struct { int counter; } atomic_t;
 typedef struct { s64 counter; } atomic64_t;

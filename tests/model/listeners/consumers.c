@@ -2,10 +2,11 @@
 /*
  * The kernel consumers of the listeners model. Each node has two consumers, which compete for one
  * group name and register whether or not the cluster exists. The consumers sometimes use the wrong
- * level, fail a start, withdraw, or unregister from a callback. Each registration has its own
- * struct vcs_listener, so that AddressSanitizer reports any use after unregistration.
+ * level or version, fail a start, withdraw, or unregister from a callback, even while another task
+ * is using the listener. Each registration has its own struct vcs_listener, so that
+ * AddressSanitizer reports any use after unregistration.
  */
-#include "vcs/core/cluster.h"
+#include "vcs/listener/state.h"
 #include "listeners.h"
 
 #define CONSUMERS	2		/* on each node */
@@ -15,6 +16,7 @@
 struct session {
 	bool is_final;			/* registered after fault injection stopped */
 	bool unregisters_itself;	/* unregisters from one of its own callbacks */
+	bool is_shared;			/* meanwhile, the consumer's task uses and frees it */
 	bool was_early;			/* registered before the cluster existed */
 	bool knows_cluster;		/* cluster_changed() has been called */
 	bool has_started;
@@ -28,7 +30,10 @@ struct session {
 	u64 incarnation;
 	u64 seq;			/* recovery number in the last start() */
 	u32 nr_members;			/* member count in the last start() */
+	u64 members[NODES + 1];		/* by node ID: the incarnations in the last start() */
 	u64 finished_seq;
+	enum vcs_level level;
+	u32 version;
 };
 
 struct consumer {
@@ -54,9 +59,18 @@ static struct registration *to_registration(struct vcs_listener *listener)
 static void consumer_unregister(struct vcs_listener *listener)
 {
 	struct session *s = &to_registration(listener)->consumer->session;
+	const struct vcs_listener_state *st = listener->state;
+	bool is_shared = s->is_shared;
 
 	s->leaving = true;
+	/* Imitate a vcs_view_get() on another CPU that is delayed past the unregistration. */
+	rcu_read_lock();
 	vcs_unregister_listener(listener);
+	if (READ_ONCE(st->cluster))
+		vcs_view_put(vcs_cluster_view_get(st->cluster));
+	rcu_read_unlock();
+	if (is_shared)
+		return;
 	kfree(to_registration(listener));
 	s->unregistered = true;
 }
@@ -92,7 +106,7 @@ static void consumer_stop(struct vcs_listener *listener)
 {
 	struct consumer *c = enter_callback(listener, "stop", true);
 
-	sleep_random_ms(5);
+	sleep_random_ms(random_one_in(4) ? 500 : 5);
 	c->session.running = false;
 	vcs_listener_stopped(listener);
 	maybe_unregister_in_callback(listener, false);
@@ -113,6 +127,28 @@ static void check_others_have_stopped(const struct consumer *c)
 			model_fail("node %u starts recovery %llx while node %u is in recovery %llx",
 				   c->node->nodeid, c->session.seq, other->node->nodeid,
 				   other->session.seq);
+	for_each_consumer(other)
+		if (other->session.running && other->session.seq == c->session.seq &&
+		    is_live_member(other->node, other->session.incarnation) &&
+		    other->session.version != c->session.version)
+			model_fail("nodes %u and %u are in one group with different versions",
+				   c->node->nodeid, other->node->nodeid);
+}
+
+void consumers_check_stopped_for(const struct vcs_group_member *failed)
+{
+	const struct consumer *c;
+
+	for_each_consumer(c) {
+		if (c->session.level == VCS_LEVEL_LOCK || c->session.leaving ||
+		    c->session.members[failed->nodeid] != failed->incarnation ||
+		    !is_live_member(c->node, c->session.incarnation))
+			continue;
+		if (c->session.running)
+			model_fail("node %u's locks are released before node %u has stopped",
+				   failed->nodeid, c->node->nodeid);
+		model_cover("higher level stopped first", 1);
+	}
 }
 
 /*
@@ -151,6 +187,9 @@ static void consumer_start(struct vcs_listener *listener, const struct vcs_chang
 	s->incarnation = change->local->incarnation;
 	s->seq = change->id.seq;
 	s->nr_members = change->nr_members;
+	memset(s->members, 0, sizeof(s->members));
+	for (u32 i = 0; i < change->nr_members; i++)
+		s->members[change->members[i].nodeid] = change->members[i].incarnation;
 	if (is_live_member(c->node, s->incarnation))
 		check_others_have_stopped(c);
 	slots_check_start(change);
@@ -183,7 +222,7 @@ static bool ended_error_is_valid(const struct session *s, int error)
 {
 	if (error == -ECONNABORTED)
 		return true;
-	if (error == -EEXIST || error == -EINVAL)
+	if (error == -EEXIST || error == -EINVAL || error == -EPROTO)
 		return !s->has_started;
 	/* Also accept s->leaving, because vcs_listener_withdraw() may not have returned yet. */
 	return (s->withdrawn || s->leaving) && error == s->withdrawal_error;
@@ -198,6 +237,7 @@ static void consumer_ended(struct vcs_listener *listener, int error)
 			   error);
 	model_cover("rejected name", error == -EEXIST);
 	model_cover("rejected level", error == -EINVAL);
+	model_cover("rejected version", error == -EPROTO);
 	model_cover("completed withdrawal", !error);
 	c->session.running = false;
 	c->session.ended = true;
@@ -217,12 +257,15 @@ static struct vcs_listener *consumer_register(struct consumer *c)
 		.is_final = faults_over,
 		.unregisters_itself = !faults_over && random_one_in(3),
 		.was_early = !cluster,
+		.level = !faults_over && random_one_in(6) ? VCS_LEVEL_LOCK : VCS_LEVEL_FS,
+		.version = !faults_over && random_one_in(8) ? random_below(2) : 2,
 	};
+	c->session.is_shared = c->session.unregisters_itself && random_one_in(2);
 	vcs_cluster_put(cluster);
 	r->consumer = c;
 	r->listener = (struct vcs_listener){
 		.net = c->node->net, .cluster = CLUSTER, .name = "kernel", .ops = &ops,
-		.level = !faults_over && random_one_in(6) ? VCS_LEVEL_LOCK : VCS_LEVEL_FS,
+		.level = c->session.level, .version = c->session.version,
 	};
 	if (vcs_register_listener(&r->listener))
 		model_fail("node %u: cannot register a listener", c->node->nodeid);
@@ -237,11 +280,34 @@ static void wait_until_ended(const struct session *s)
 		sleep_random_ms(200);
 }
 
+/* Use the listener until a callback begins to unregister it, and then race with that callback. */
+static void use_shared_listener(struct vcs_listener *listener, const struct session *s)
+{
+	struct vcs_node node;
+	bool is_last;
+
+	do {
+		sleep_random_ms(5);
+		is_last = READ_ONCE(s->leaving);
+		vcs_is_quorate(listener);
+		vcs_view_put(vcs_view_get(listener));
+		vcs_get_next_node(listener, 0, &node);
+		vcs_listener_set_waiting_for(listener, NULL);
+	} while (!is_last);
+	vcs_unregister_listener(listener);
+	kfree(to_registration(listener));
+	model_cover("use during unregistration", 1);
+}
+
 static void run_one_registration(struct consumer *c)
 {
 	struct vcs_listener *listener = consumer_register(c);
 	struct session *s = &c->session;
 
+	if (s->is_shared) {
+		use_shared_listener(listener, s);
+		return;
+	}
 	if (s->unregisters_itself) {
 		while (!s->unregistered)
 			sleep_random_ms(200);
@@ -277,6 +343,9 @@ void consumers_start(void)
 	model_require_coverage("failed later start");
 	model_require_coverage("rejected name");
 	model_require_coverage("rejected level");
+	model_require_coverage("rejected version");
+	model_require_coverage("higher level stopped first");
+	model_require_coverage("use during unregistration");
 	model_require_coverage("completed withdrawal");
 	model_require_coverage("unregistration from a callback");
 	model_require_coverage("reused slot");

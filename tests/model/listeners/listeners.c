@@ -84,6 +84,9 @@ static int receive_callback(const struct vcs_user_call *call, void *arg)
 		c->seq = call->change->id.seq;
 		c->nr_members = call->change->nr_members;
 		c->incarnation = READ_ONCE(c->node->incarnation);
+		for (u32 i = 0; !c->group && i < call->change->nr_failed; i++)
+			if (!call->change->failed[i].withdrawn)
+				consumers_check_stopped_for(&call->change->failed[i]);
 	} else if (call->call == VCS_LISTENER_CB_FINISH) {
 		WRITE_ONCE(c->finished, c->seq);
 	} else if (call->call == VCS_LISTENER_CB_MESSAGE) {

@@ -35,6 +35,8 @@ extern bool faults_over;
 void consumers_start(void);
 /* Returns true if a consumer on each node has finished the same recovery. */
 bool consumers_have_recovered(void);
+/* Call when a lock-level group starts to recover the member @failed (safety.rst, G10). */
+void consumers_check_stopped_for(const struct vcs_group_member *failed);
 
 /* slots.c */
 /*

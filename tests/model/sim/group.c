@@ -262,7 +262,7 @@ void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data)
 	switch ((enum group_op)data[1]) {
 	case JOIN:
 		vcs_groups_join(groups, name, listeners[data[2]].level,
-				false, from, incarnation, data[2]);
+				false, 0, from, incarnation, data[2]);
 		break;
 	case LEAVE:
 		vcs_groups_leave(groups, from, incarnation, data[2], VCS_SLOT_LEFT);
