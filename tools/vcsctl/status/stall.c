@@ -33,6 +33,8 @@ static const struct explanation {
 	  "{node} is not sending heartbeats; after a network outage, it is given a grace period to reconnect before it is fenced",
 	  "check the power and the network of {node}", false },
 	{ "stop:", "recovery cannot start until a service on {node} has paused", ASK_NODE, false },
+	{ "upgrade:", "a local service cannot start while {node} runs an older release of VCS",
+	  "upgrade {node} and load its new modules, or make it leave the cluster", false },
 	{ "start:", "{node} has not finished its part of a recovery", ASK_NODE, false },
 	{ "read:", "a daemon on {node} is not reading its cluster messages", ASK_NODE, false },
 	{ "messages", "the members are not acknowledging this node's cluster messages",
