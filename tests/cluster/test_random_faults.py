@@ -46,7 +46,7 @@ def test_many_rounds(lab, first):
 # Each check must fail on a product that is broken for the purpose:
 # {parameter of the patched module: (module, schedule, the failure)}
 DEFECTS = {
-    'skip_fsync': ('gfs2', [Kill(3, at=2)], 'lost write: node. reads'),
+    'skip_fsync': ('gfs2', [Kill(3, after='acknowledgment')], 'lost write: node. reads'),
     'local_posix_locks': ('gfs2', [DiskStall(1, seconds=2)], 'lost write: two nodes .*\n.*posix'),
     'skip_direct_reads': ('gfs2', [], 'lost write: two nodes .*\n.*direct'),
     'fail_writes': ('gfs2', [], 'a writer has failed'),

@@ -128,8 +128,9 @@ class Site:
     def _inject(self, fault, since):
         lab = self.lab
         if fault.after:
+            nodeid = getattr(fault, 'node', None) if fault.after == 'acknowledgment' else None
             with contextlib.suppress(TimedOut):
-                lab.wait_for(faults.MOMENTS[fault.after], since=since,
+                lab.wait_for(faults.MOMENTS[fault.after], nodeid, since=since,
                              timeout=MOMENT_LIMIT * self.scale)
         self.sleep(fault.at)
         if fault.blocks and not fault.after:

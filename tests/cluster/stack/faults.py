@@ -19,12 +19,13 @@ LINKS = 0, 1
 # A silence up to this long must not cost a node its membership.
 TOLERATED_SILENCE = 0.6
 STEP = 0.05
-# Events in a recovery that a fault can wait for.
+# Events that a fault can wait for. An acknowledgment is that of the fault's own node.
 MOMENTS = {
     'fence': r'^off \d+ replied',
     'lock recovery': r'dlm_recover \d+$',
     'replay': r'jid=\d+: ',
     'mount': 'Trying to join cluster',
+    'acknowledgment': r'^own \d+$',
 }
 
 
