@@ -198,7 +198,6 @@ def test_faults_that_heartbeats_survive_stall_nothing(lab, fault):
     assert not lab.events.find('^off', source='power')
 
 
-@pytest.mark.slow
 def test_links_that_are_added_online_take_over_in_turn(lab):
     """Link 2 is of another family than link 0."""
     def drop(subnet):
@@ -213,6 +212,8 @@ def test_links_that_are_added_online_take_over_in_turn(lab):
     for prefix in 'fd00::', '10.90.0.':
         lab.hosts[1].run('exec vcsctl link add ' + ' '.join(f'node{n}={prefix}{n}' for n in NODES))
     wait_all_links_carry_locks(cluster, 4)
+    lab.poll(lambda: all(link['local'] or link['link_state'] == 'up' for node in cluster
+                         for link in node.query('link list')), what='the links to be up')
     lab.hosts[1].run('exec vcsctl link remove 1')
     wait_all_links_carry_locks(cluster, 3)
     drop('10.77.0.0/25')
