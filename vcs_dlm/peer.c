@@ -4,7 +4,7 @@
  *
  * The node with the lower ID dials. It sends a hello with its session number, and the other node
  * replies with its own. Only members know these numbers, and they change whenever a DLM starts. So
- * a connection can neither be made by a stranger nor mix up two sessions (safety.rst, K6).
+ * only a member can connect, and two sessions are never mixed up (safety.rst, K6).
  *
  * One work does all I/O of a peer. The DLM may block while it processes a message, so delivery has
  * a work of its own, which does not hold peer.lock meanwhile.

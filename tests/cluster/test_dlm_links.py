@@ -239,8 +239,8 @@ def test_member_keeps_its_address_until_it_rejoins(lab):
 
 
 @pytest.mark.lab(hosts=4, software=nft.SOFTWARE)
-def test_strangers_cannot_join_the_lock_traffic(lab):
-    """Each stranger sends a hello to node 3, which answers only if it takes it for node 1's."""
+def test_non_members_cannot_join_the_lock_traffic(lab):
+    """Each impostor sends a hello to node 3, which answers only if it takes it for node 1's."""
     def answer(nodeid, port):
         host = lab.hosts[nodeid]
         host.put('/tmp/nat.nft', SOURCE_PORT_RULES % (host.addresses[0], port))
