@@ -88,7 +88,8 @@ $(out)/listeners $(out)/dlm $(out)/guestd: $(cluster)
 dlm_module := $(call objects,vcs_dlm/lockspace.c vcs_dlm/nodes.c tests/model/dlm/module.c)
 $(dlm_module): flags += -fPIC '-Dinit_net=(*module_net)'
 $(out)/dlm.so: $(dlm_module)
-$(out)/dlm.so: wrapped := plocks_init vcs_listener_send vcs_register_listener
+$(out)/dlm.so: wrapped := plocks_init vcs_listener_send vcs_register_listener \
+	vcs_unregister_listener
 $(out)/guestd.so: $(call objects,tools/vcs-guestd/main.c tools/lib/text.c)
 $(out)/guestd.so: wrapped := poll read write close clock_gettime time _exit node_init \
 	node_recovery_start node_recovery_finish node_receive

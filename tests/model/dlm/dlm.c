@@ -288,6 +288,14 @@ int __wrap_vcs_register_listener(struct vcs_listener *listener)
 	return vcs_register_listener(listener);
 }
 
+/* Callbacks can run until the listener is unregistered. */
+void __wrap_vcs_unregister_listener(struct vcs_listener *listener)
+{
+	if (random_chance(200))
+		task_sleep(random_below(SECOND));
+	vcs_unregister_listener(listener);
+}
+
 /* Only in a recovery, because programs.c assumes that close() otherwise takes no time. */
 int __wrap_vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id,
 			     const void *data, size_t len)
