@@ -294,7 +294,8 @@ int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what
 
 int vcs_unregister_listener(struct vcs_listener *listener)
 {
-	int err = listener->rejection ? 0 : listener_call(listener, vcs_user_leave(listener->cookie));
+	int err = listener->rejection ? 0 :
+		  listener_call(listener, vcs_user_leave(listener->cookie));
 
 	listener->left = !err;
 	return err;

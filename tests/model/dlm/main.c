@@ -30,7 +30,7 @@ static void reboot_node(void *arg)
 	struct node *node = arg;
 
 	if (!task_await(node_is_gone, node, TIMEOUT_NS))
-		model_fail("node %u: an unmount hangs after the membership has ended", node->nodeid);
+		model_fail("node %u: an unmount hangs outside the cluster", node->nodeid);
 	task_sleep(MS + random_below(random_chance(500) ? 100 * MS : 5 * SECOND));
 	node->has_fault = false;
 	cluster_power_on(node->host);
@@ -261,7 +261,7 @@ static void rival_ended(struct vcs_listener *listener, int error)
 }
 
 /* safety.rst, K1 */
-static void check_mount_is_refused(uint64_t seed, enum vcs_level level, u32 version)
+static void check_mount_is_refused(u64 seed, enum vcs_level level, u32 version)
 {
 	static const struct vcs_listener_ops ops = {
 		.stop = rival_stop, .start = rival_start, .ended = rival_ended,
@@ -274,7 +274,7 @@ static void check_mount_is_refused(uint64_t seed, enum vcs_level level, u32 vers
 
 	boot_cluster(seed);
 	rival.net = nodes[1].host->net;
-	BUG_ON(vcs_register_listener(&rival));
+	WARN_ON(vcs_register_listener(&rival));
 	task_sleep(10 * SECOND);
 	mount = mount_start(&nodes[0], 0, false);
 	task_sleep(10 * SECOND);

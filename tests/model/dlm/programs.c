@@ -27,7 +27,7 @@ struct file *get_file(struct file *file)
 
 void fput(struct file *file)
 {
-	BUG_ON(--to_model_file(file)->refs < 0);
+	WARN_ON(--to_model_file(file)->refs < 0);
 }
 
 static bool map_blocks(const struct byte_map *map, const struct call *call, bool is_same_node)
@@ -98,7 +98,7 @@ static void stop_relying_on(const struct call *call, enum mode kept)
 	u8 *believed = call->mount->believed.mode[call->file][call->owner];
 
 	for (unsigned int byte = call->first; byte <= call->last; byte++)
-		believed[byte] = min(believed[byte], (u8)kept);
+		believed[byte] = min_t(u8, believed[byte], kept);
 }
 
 static void begin_change(struct call *call)
@@ -132,7 +132,7 @@ static void end_change(const struct call *call, int result, const u8 *before)
 	for (unsigned int byte = call->first; byte <= call->last; byte++) {
 		if (result ? !call->is_concurrent && call->mode && vfs[byte] != before[byte] :
 			     !call->may_be_overridden && vfs[byte] != call->mode)
-			mount_fail(mount, "the VFS has the wrong POSIX lock after result %d", result);
+			mount_fail(mount, "the VFS has the wrong POSIX lock after %d", result);
 	}
 	if (result || !call->mode || call->may_be_overridden)
 		return;
@@ -156,7 +156,7 @@ static int lockd_grant(struct file_lock *fl, int result)
 {
 	struct call *call = to_model_file(fl->fl_file)->mount->calls[LOCKD][0];
 
-	BUG_ON(!call || call->granted != FILE_LOCK_DEFERRED);
+	WARN_ON(!call || call->granted != FILE_LOCK_DEFERRED);
 	call->granted = result;
 	task_wake(&call->granted);
 	return 0;
@@ -197,7 +197,7 @@ static void run_call(void *arg)
 	model_cover("killed request", ret == -EINTR && call->owner != LOCKD);
 
 	if (call->mode && (!ret || ret == -EAGAIN) && ret != call->expected)
-		mount_fail(mount, "a request returns %d, and the reference %d", ret, call->expected);
+		mount_fail(mount, "a request returns %d instead of %d", ret, call->expected);
 	if (ret && ret != -EAGAIN && !task_pending_signal() && !mount->node->has_fault)
 		mount_fail(mount, "a request fails with error %d", ret);
 	if (call->cmd != F_GETLK && !mount->is_dead)

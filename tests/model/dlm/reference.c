@@ -91,12 +91,13 @@ static void apply_request(struct mount *mount, int type, const struct plock *loc
 		map_set(&ref->held[lock->nodeid - 1], lock, UNLOCKED);
 	} else if (type == LS_MSG_CANCEL) {
 		for (unsigned int i = 0; i < ref->nr_waiters; i++)
-			if (ref->waiters[i].nodeid == lock->nodeid && ref->waiters[i].id == lock->id)
+			if (ref->waiters[i].nodeid == lock->nodeid &&
+			    ref->waiters[i].id == lock->id)
 				remove_waiter(ref, i);
 	} else if (type == LS_MSG_GET || (blocked && !lock->wait)) {
 		expect_result(mount, lock, blocked ? -EAGAIN : 0);
 	} else if (blocked) {
-		BUG_ON(ref->nr_waiters == ARRAY_SIZE(ref->waiters));
+		WARN_ON(ref->nr_waiters == ARRAY_SIZE(ref->waiters));
 		ref->waiters[ref->nr_waiters++] = *lock;
 		expect_result(mount, lock, -EINPROGRESS);
 	} else {
@@ -212,14 +213,15 @@ static void compare_with_other_members(const struct mount *mount)
 	own->uuid = mount->reference.uuid;
 	own->seq = mount->reference.seq;
 	memcpy(own->held, mount->reference.held, sizeof(own->held));
-	for (u32 i = 0; ballast_per_mille && i < NODES * BALLAST; i++)
-		own->ballast[i % NODES] += table_mode(mount, i % NODES + 1, FILES, 0, i / NODES * 2);
+	for (u32 i = 0; ballast_per_mille && i < NODES; i++)
+		for (u64 byte = 0; byte < 2 * BALLAST; byte += 2)
+			own->ballast[i] += table_mode(mount, i + 1, FILES, 0, byte);
 	list_for_each_entry(other, &outcomes, list)
 		if (other->number == own->number && other->seq == own->seq &&
 		    !memcmp(&other->uuid, &own->uuid, sizeof(own->uuid)) &&
 		    (memcmp(other->held, own->held, sizeof(own->held)) ||
 		     memcmp(other->ballast, own->ballast, sizeof(own->ballast))))
-			mount_fail(mount, "another member has other POSIX locks after the recovery");
+			mount_fail(mount, "a member has other POSIX locks after the recovery");
 	list_add(&own->list, &outcomes);
 }
 

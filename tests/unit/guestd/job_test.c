@@ -739,7 +739,7 @@ static void fail_host_holding_lock(const char *disks, const char *image, unsigne
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	live_disks = NULL;
 	assert_false(stat(image, &status));
-	snprintf(failed_locks, sizeof(failed_locks), "node inode start end\n1 %ju 100 %llu\n1 end\n",
+	snprintf(failed_locks, sizeof(failed_locks), "1 %ju 100 %llu\n1 end\n",
 		 (uintmax_t)status.st_ino, end);
 	guest.host = 2;
 	guest.last_host = 1;
