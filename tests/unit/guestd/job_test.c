@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 #include "vcs-guestd/storage.h"
 #include "vcs-guestd/guestd.h"
@@ -50,6 +51,7 @@ typeof(virDomainGetXMLDesc) __real_virDomainGetXMLDesc;
 typeof(virGetLastErrorCode) __real_virGetLastErrorCode;
 typeof(glob) __real_glob;
 typeof(shared_mounts_find) __real_shared_mounts_find;
+typeof(shared_fs_open_failed_locks) __real_shared_fs_open_failed_locks;
 typeof(store_read_file) __real_store_read_file;
 
 static char shared_dir[32];
@@ -173,8 +175,10 @@ static const struct mount {
 
 FILE *__wrap_fopen(const char *path, const char *mode)
 {
+	static char opened[PATH_MAX];
 	const char *text = strstr(path, "mountinfo") ? mounted->mountinfo :
-			   strstr(path, "proto_name") ? mounted->protocol : "8:1\n";
+			   strstr(path, "proto_name") ? mounted->protocol :
+			   strstr(path, "/proc/fs/") ? strcpy(opened, path) : "8:1\n";
 
 	return fmemopen((char *)text, strlen(text), mode);
 }
@@ -185,7 +189,7 @@ int __wrap_glob(const char *pattern, int flags, void *on_error, glob_t *found)
 		return __real_glob(pattern, flags, on_error, found);
 	if (fnmatch(pattern, "/sys/fs/gfs2/alpha:data", 0))
 		return GLOB_NOMATCH;
-	return __real_glob("/", flags, on_error, found);
+	return __real_glob("/sys/fs/gfs2/alpha:data", flags | GLOB_NOCHECK, on_error, found);
 }
 
 static void define_domain(const char *disks)
@@ -793,6 +797,19 @@ static void only_locks_of_the_failed_host_count(void **state)
 	assert_true(failover_is_refused());
 }
 
+/* The simulated file in /proc contains its own path. */
+static void failed_locks_are_read_from_the_lockspace_of_the_device(void **state)
+{
+	char path[64];
+
+	mounted = &(const struct mount){ .protocol = "lock_dlm\n" };
+	assert_null(__real_shared_fs_open_failed_locks(makedev(8, 2)));
+	FILE *file = __real_shared_fs_open_failed_locks(makedev(8, 1));
+
+	assert_string_equal(fgets(path, sizeof(path), file), "/proc/fs/vcs_dlm/data.failed");
+	fclose(file);
+}
+
 static void harmless_image_locks_do_not_block_failover(void **state)
 {
 	define_and_save_guest();
@@ -1342,6 +1359,7 @@ int main(void)
 		TEST(an_unfinished_block_job_blocks_the_failover),
 		TEST(image_not_write_locked_by_failed_host_blocks_failover),
 		TEST(only_locks_of_the_failed_host_count),
+		TEST(failed_locks_are_read_from_the_lockspace_of_the_device),
 		TEST(harmless_image_locks_do_not_block_failover),
 		TEST(daemon_locks_images_only_while_guest_is_paused),
 		TEST(a_paused_guest_fails_over_unless_it_has_an_overlay),
