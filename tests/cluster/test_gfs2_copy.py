@@ -3,6 +3,7 @@
 
 import pytest
 
+import support
 from lab import initramfs
 from stack import gfs2
 from stack.cluster import Cluster
@@ -11,6 +12,9 @@ from stack.cluster import Cluster
 pytestmark = pytest.mark.lab(**{**gfs2.NEEDS, 'disk_size': 64})
 
 COPY = '/dev/loop0'
+BLOCK = 4096
+MARKER_OFFSET, LOCATION_OFFSET = 15 * BLOCK, 13 * BLOCK
+MAGIC = b'vcs-dlmd marker\0'
 
 
 def copy_disk(filesystem, nodeid):
@@ -20,18 +24,41 @@ def copy_disk(filesystem, nodeid):
     return gfs2.Gfs2(filesystem.cluster, device=COPY)
 
 
-def assert_mount_is_refused_as_wrong_disk(filesystem, nodeid, members, options=None):
-    lab = filesystem.lab
-    since = lab.cursor()
-    assert filesystem.start_mount(nodeid, options).wait(), 'the mount of another disk succeeded'
-    lab.wait_for(rf'gfs: cannot mount: /dev/\w+ is not the disk that node {members} has mounted',
-                 nodeid, 'kernel', since)
+def copy_disk_without_location(filesystem, nodeid):
+    """Make a copy that only the disk marker can tell from the original."""
+    copy = copy_disk(filesystem, nodeid)
+    host = filesystem.lab.hosts[nodeid]
+    host.run(f'dd if=/dev/zero of={COPY} bs={BLOCK} seek={LOCATION_OFFSET // BLOCK} count=1 '
+             'conv=fsync && rm -f /var/lib/vcs/*.location')
+    return copy
+
+
+def count_writes_to_copy(host):
+    return int(host.read(f'/sys/block/{COPY.removeprefix("/dev/")}/stat').split()[4])
+
+
+def read_marker_block(lab):
+    return lab.disk.read(MARKER_OFFSET, BLOCK)
+
+
+def write_marker_block(host, data):
+    host.put('/tmp/block', data.ljust(BLOCK, b'\0'))
+    host.run(f'dd if=/tmp/block of=/dev/shared bs={BLOCK} seek={MARKER_OFFSET // BLOCK} '
+             'oflag=direct conv=fsync')
+
+
+def assert_refused_by_marker(lab, nodeid, mount, since):
+    assert mount.wait(), 'the mount of another disk succeeded'
+    lab.wait_for('is not the disk that the other nodes have mounted', nodeid, 'kernel', since)
     lab.wait_for('Wrong medium type', nodeid, 'mount', since)
-    # The refused mount must not have started a DLM recovery on the members.
-    assert not lab.events.find('dlm: gfs: dlm_recover', source='kernel', since=since)
 
 
-def assert_first_mount_is_refused(filesystem, nodeid, cause):
+def assert_mount_is_refused_as_wrong_disk(filesystem, nodeid, options=None):
+    since = filesystem.lab.cursor()
+    assert_refused_by_marker(filesystem.lab, nodeid, filesystem.start_mount(nodeid, options), since)
+
+
+def assert_refused_by_location(filesystem, nodeid, cause):
     lab = filesystem.lab
     since = lab.cursor()
     assert filesystem.start_mount(nodeid).wait(), 'the mount of another disk succeeded'
@@ -39,6 +66,7 @@ def assert_first_mount_is_refused(filesystem, nodeid, cause):
                  nodeid, 'kernel', since)
 
 
+@pytest.mark.lab(fix='copy-of-the-disk')
 def test_mount_of_a_disk_copy_is_refused(lab):
     cluster, host = Cluster(lab), lab.hosts[3]
     original = gfs2.Gfs2(cluster).start(1, 2)
@@ -46,10 +74,9 @@ def test_mount_of_a_disk_copy_is_refused(lab):
     # The members write nothing from here on, so the copy does not differ from the original.
     lab.run_on_all('sync', [1, 2])
     copy = copy_disk(original, 3)
-    writes = f'awk "{{print \\$5}}" /sys/block/{COPY.removeprefix("/dev/")}/stat'
-    assert_mount_is_refused_as_wrong_disk(copy, 3, '[12]')
-    assert_mount_is_refused_as_wrong_disk(copy, 3, '[12]', 'spectator')
-    assert int(host.run(writes)) == 0
+    assert_mount_is_refused_as_wrong_disk(copy, 3)
+    assert_mount_is_refused_as_wrong_disk(copy, 3, 'spectator')
+    assert count_writes_to_copy(host) == 0
     original.mount(3)
     original.write_on_all()
     original.verify_synced_writes(3)
@@ -57,24 +84,157 @@ def test_mount_of_a_disk_copy_is_refused(lab):
     original.fsck()
 
     # With no node to compare with, the copy is refused until the filesystem has moved there.
-    assert_first_mount_is_refused(copy, 3, 'last mounted from another disk')
-    assert int(host.run(writes)) == 0
+    assert_refused_by_location(copy, 3, 'last mounted from another disk')
+    assert count_writes_to_copy(host) == 0
     host.run(f'vcsctl fs moved --yes {COPY}')
     copy.mount(3)
 
-    # The original is then refused, even after a reload of vcs-dlmd.
-    since = lab.cursor()
-    gfs2.reload_dlmd(cluster[3])
-    cluster[3].wait_kernel_message(r'gfs: dlm_recover \d+ generation 2 done', since)
-    assert_mount_is_refused_as_wrong_disk(original, 1, 3)
+    # The original is then refused.
+    assert_mount_is_refused_as_wrong_disk(original, 1)
     cluster[1].vcsctl_must_fail(f'fs moved --yes {original.device}', 'lab:gfs is mounted on')
     copy.unmount(3)
-    assert_first_mount_is_refused(original, 3, 'has mounted a newer copy')
+    assert_refused_by_location(original, 3, 'has mounted a newer copy')
 
     # Node 1 has not seen the move, so only the order of the mounts decides.
     mounts = {1: original.start_mount(1), 3: copy.start_mount(3)}
     winner, = (nodeid for nodeid, mount in mounts.items() if not mount.wait())
     original.finish(winner)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=5, providers=['cman'])
+def test_copies_are_refused_among_simultaneous_mounts(lab):
+    cluster = Cluster(lab)
+    original = gfs2.Gfs2(cluster).start(1, 2)
+    original.unmount(2)
+    copies = {nodeid: copy_disk_without_location(original, nodeid) for nodeid in (3, 5)}
+
+    since = lab.cursor()
+    mounts = {nodeid: copies.get(nodeid, original).start_mount(nodeid) for nodeid in (2, 3, 4, 5)}
+    for nodeid in copies:
+        assert_refused_by_marker(lab, nodeid, mounts.pop(nodeid), since)
+    for mount in mounts.values():
+        mount.result()
+    original.write_on_all([1, 2, 4])
+    original.finish(1, 2, 4)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'], portable=False)
+def test_copy_is_refused_if_its_node_leaves_and_returns_during_an_aborted_recovery(lab):
+    cluster = Cluster(lab)
+    original = gfs2.Gfs2(cluster).start()
+    copy = copy_disk_without_location(original, 3)
+
+    # Node 3 needs both members for its unmount, but only they need each other for the recovery.
+    lab.network.block_port(gfs2.DLM_PORT, (1, 2), (2, 1))
+    since = lab.cursor()
+    original.unmount(3)
+    mount = copy.start_mount(3)
+    cluster[3].wait_kernel_message('listener dlm:gfs registered', since)
+    assert not lab.events.find(r'generation \d+ done', source='kernel', since=since)
+    lab.hosts[2].kill()
+    assert_refused_by_marker(lab, 3, mount, since)
+    original.finish(1)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
+def test_marker_is_written_only_for_a_join_and_blocks_no_recovery(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, journals=4)
+    assert not any(read_marker_block(lab)), 'the first mount wrote a marker'
+    filesystem.mount(2, 3)
+    marker = read_marker_block(lab)
+    assert marker.startswith(MAGIC)
+
+    filesystem.unmount(2)
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    cluster[1].wait_kernel_message('jid=2: Done', since)
+    filesystem.write_on_all([1])
+    assert read_marker_block(lab) == marker, 'a recovery without a join wrote a marker'
+
+    # While node 1 hangs in writing a marker for node 4, node 2 fails and is recovered.
+    filesystem.rejoin(3, mount=False)
+    filesystem.start_mount(2, 'spectator').result()
+    lab.disk.hold(1, MARKER_OFFSET, BLOCK)
+    since = lab.cursor()
+    mount = filesystem.start_mount(4)
+    cluster[4].wait_kernel_message('the mount is waiting for another node', since)
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    cluster[1].wait_kernel_message(r'recover generation \d+ done', since)
+    assert mount.running
+
+    # A waiting mount can be killed.
+    mount.kill()
+    assert mount.wait(5)
+    mount = filesystem.start_mount(4)
+    lab.sleep(2)
+    lab.disk.release(1)
+    mount.result()
+    filesystem.finish(1, 4)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'], portable=False)
+def test_mount_gets_another_marker_if_the_node_that_writes_it_fails(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    for nodeid in 1, 2:
+        lab.disk.hold(nodeid, MARKER_OFFSET, BLOCK)
+    mount = filesystem.start_mount(3)
+    lab.poll(lambda: lab.disk.held_writes(1) + lab.disk.held_writes(2), what='a marker')
+    writer, other = (1, 2) if lab.disk.held_writes(1) else (2, 1)
+    # The marker reaches the disk, but its writer never learns that.
+    lab.hosts[writer].pause()
+    lab.disk.release(writer)
+    lab.hosts[writer].kill()
+    lab.poll(lambda: lab.disk.held_writes(other), what='another marker')
+    lab.disk.release(other)
+    mount.result(120)
+    filesystem.finish(other, 3)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'])
+def test_marker_replaces_earlier_markers_but_no_other_data(lab):
+    cluster, host = Cluster(lab), lab.hosts[1]
+    original = gfs2.Gfs2(cluster).start(1)
+    copy = copy_disk(original, 3)
+
+    from_daemon = (support.TOP / 'tests/stored/1.0.0-rc1/disk-blocks').read_bytes()[BLOCK:]
+    from_kernel = b'\x3d\xa4\xad\xde'
+    for earlier in from_daemon, from_kernel:
+        write_marker_block(host, earlier)
+        assert_mount_is_refused_as_wrong_disk(copy, 3)
+        assert read_marker_block(lab).startswith(MAGIC)
+        assert read_marker_block(lab) != from_daemon
+
+    newer_version = MAGIC[:-1] + b'\1' + from_daemon[len(MAGIC):]
+    for foreign in newer_version, from_daemon[:-1] + b'x', b'label':
+        write_marker_block(host, foreign)
+        since = lab.cursor()
+        assert_refused_by_location(copy, 3, 'last mounted from another disk')
+        cluster[1].wait_kernel_message('cannot write the disk marker: .* other data', since)
+        assert read_marker_block(lab) == foreign.ljust(BLOCK, b'\0')
+    original.mount(2)
+    original.write_on_all([1, 2])
+    original.finish(1, 2)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'])
+def test_location_decides_if_only_spectators_are_mounted(lab):
+    original = gfs2.Gfs2(Cluster(lab)).start(1)
+    original.start_mount(2, 'spectator').result()
+    original.unmount(1)
+    marker = read_marker_block(lab)
+    assert_refused_by_location(copy_disk(original, 3), 3, 'last mounted from another disk')
+    original.mount(3)
+    assert read_marker_block(lab) == marker
+    original.finish(2, 3)
 
 
 @pytest.mark.slow
@@ -86,7 +246,7 @@ def test_location_is_known_without_history_and_by_several_names(lab):
 
     # Node 3 has never mounted the filesystem.
     copy = copy_disk(original, 3)
-    assert_first_mount_is_refused(copy, 3, 'last mounted from another disk')
+    assert_refused_by_location(copy, 3, 'last mounted from another disk')
     original.mount(3)
     original.unmount(3)
 
@@ -94,7 +254,7 @@ def test_location_is_known_without_history_and_by_several_names(lab):
     alias = gfs2.Gfs2(cluster, device='/dev/dm-0')
     lab.hosts[2].run('dmsetup --noudevsync create alias --uuid LVM-alias '
                      f'--table "0 {lab.disk.size // 512} linear {original.device} 0"')
-    assert_first_mount_is_refused(alias, 2, 'last mounted from another disk')
+    assert_refused_by_location(alias, 2, 'last mounted from another disk')
     original.mount(1)
     alias.mount(2)
     original.unmount(1, 2)
@@ -103,33 +263,7 @@ def test_location_is_known_without_history_and_by_several_names(lab):
 
     # A damaged record is replaced by the administrator.
     lab.hosts[1].run(f'echo junk | dd of={original.device} bs=512 seek=105 conv=fsync')
-    assert_first_mount_is_refused(original, 1, 'record is damaged')
+    assert_refused_by_location(original, 1, 'record is damaged')
     lab.hosts[1].run(f'vcsctl fs moved --yes {original.device}')
     original.mount(1)
     original.finish(1)
-
-
-@pytest.mark.release
-def test_mount_is_not_refused_if_members_cannot_write_the_disk_marker(lab):
-    cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster).start(1)
-
-    # The only member has a hung disk. The mount waits and reports the cause, and no node is fenced.
-    since = lab.cursor()
-    lab.disk.hold(1)
-    mount = filesystem.start_mount(2)
-    gfs2.wait_fault_reported([cluster[2]], 'disk:1', lab.now() + 5)
-    lab.wait_for('the mount is waiting for another node', 2, 'kernel', since)
-    lab.sleep(30)
-    lab.disk.release(1)
-    mount.result()
-    filesystem.start_mount(3, 'spectator').result()
-    filesystem.unmount(1, 2)
-
-    # The only member is a spectator, which cannot write the disk marker. Node 1 therefore mounts
-    # without verifying that it has the same disk.
-    since = lab.cursor()
-    filesystem.mount(1)
-    lab.wait_for('mounting without verifying .* node 3 cannot write', 1, 'dlmd', since)
-    assert not lab.events.find('^off', source='power')
-    filesystem.finish(1, 3)

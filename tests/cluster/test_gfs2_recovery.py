@@ -248,6 +248,7 @@ def test_no_replay_for_a_node_that_never_had_a_journal(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(fix='report-the-slot')
 def test_journal_of_a_node_that_fails_during_a_join_is_replayed(lab):
     """Node 1 fails at the first barrier of a DLM recovery.
 

@@ -9,8 +9,8 @@ from stack.corosync import CorosyncNode, start_dlm_controld
 
 pytestmark = pytest.mark.slow
 
-with_vcs_dlmd = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
-# For kernel bugs that show only with dlm_controld, because vcs-dlmd works around them.
+with_vcs_dlm = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
+# For the DLM's files in sysfs, which only a daemon can write.
 with_dlm_controld = pytest.mark.lab(
     **gfs2.NEEDS | {'software': (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE)}, providers=[])
 # For the use-after-free bug in GFS2.
@@ -21,21 +21,10 @@ with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
 # Large enough to need a data block. GFS2 uses no direct I/O for data stored in the inode.
 FILE_BYTES = 4096
 LOCK_STATUS_COLUMN, DLM_LKSTS_CONVERT = 7, '3'
-CMAN_PORT, COROSYNC_PORT = 5440, 5405
-CALLBACK_TIMEOUT = 10
+CMAN_PORT = 5440
 FENCER_KEY, VICTIM_KEY = 1, 2
 PATH_OF_KEY = {FENCER_KEY: '/dev/sda', VICTIM_KEY: '/dev/sdb'}
 WRITE_EXCLUSIVE_REGISTRANTS_ONLY = 5
-
-
-def mount_gfs2_with_dlm_controld(lab, *nodeids):
-    """Mount a new filesystem on these nodes, in this order."""
-    cluster = Cluster(lab, node_class=CorosyncNode)
-    start_dlm_controld(cluster)
-    filesystem = gfs2.Gfs2(cluster)
-    filesystem.mkfs()
-    filesystem.mount(*nodeids)
-    return filesystem
 
 
 def fill_files(host, names, letter):
@@ -54,7 +43,7 @@ def read_first_letters(host, names, direct=False):
     return ''.join(start_read(host, name, direct).result()[0] for name in names)
 
 
-@with_vcs_dlmd
+@with_vcs_dlm
 @pytest.mark.parametrize('new_master', ['reader', 'either survivor'])
 def test_direct_io_lock_conversion_survives_a_failure_of_the_lock_master(lab, new_master):
     """Node 3 is the master of all locks, and fails before node 1 converts its locks."""
@@ -129,7 +118,7 @@ def fail_master_of_queued_conversions(lab, names):
     return {nodeid: job for nodeid, (job, _) in truncations.items()}
 
 
-@with_vcs_dlmd
+@with_vcs_dlm
 @pytest.mark.lab(hosts=4)
 @pytest.mark.lab(fix='order-the-convert-queue')
 def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
@@ -139,7 +128,7 @@ def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
     filesystem.finish(1, 2, 3)
 
 
-@with_vcs_dlmd
+@with_vcs_dlm
 @pytest.mark.lab(hosts=5)
 @pytest.mark.lab(fix='do-not-demote')
 def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
@@ -193,44 +182,7 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     filesystem.finish(1, 2, 3, 4, fsck=True)
 
 
-@with_dlm_controld
-@pytest.mark.lab(fix='report-the-slot')
-def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
-    # Free journal 0. Otherwise the next mount on node 3 would take node 1's journal and replay it.
-    filesystem = mount_gfs2_with_dlm_controld(lab, 3, 1, 2)
-    filesystem.unmount(3)
-    filesystem.create_file_only_in_journal(1)
-
-    # Stall the recovery that adds node 3 at its first barrier, where node 2 waits for the slot
-    # numbers.
-    lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
-    since = lab.cursor()
-    mount = filesystem.start_mount(3)
-    lab.wait_for('dlm_recover_members 3 nodes', 2, 'kernel', since)
-    lab.hosts[1].kill()
-
-    mount.result(120)
-    assert filesystem.verify_synced_writes(2) == 1
-
-
-@with_dlm_controld
-def test_dlm_reports_no_slot_for_a_node_that_fails_before_it_has_one(lab):
-    """GFS2 rejects slot -1 (jid -2). If the DLM reported slot 0, GFS2 would write out of bounds."""
-    filesystem = mount_gfs2_with_dlm_controld(lab, 1)
-
-    lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
-    since = lab.cursor()
-    filesystem.start_mount(3)
-    lab.wait_for('add member 3', 1, 'kernel', since)
-    lab.hosts[3].kill()
-
-    lab.wait_for(r'recover generation \d+ done', 1, 'kernel', since, 120)
-    assert lab.events.find('recover_slot jid -2 ', source='kernel', since=since), \
-        'GFS2 did not reject the slot of node 3'
-    filesystem.write_on_all([1])
-
-
-@with_vcs_dlmd
+@with_vcs_dlm
 @pytest.mark.lab(portable=False)
 @pytest.mark.lab(fix='poll-sooner')
 def test_dlm_recovery_takes_milliseconds(lab):
@@ -248,17 +200,21 @@ def test_dlm_recovery_takes_milliseconds(lab):
     filesystem.finish(1, 2)
 
 
-@with_vcs_dlmd
+@with_dlm_controld
 @pytest.mark.lab(fix='return-the-error')
 def test_failed_start_of_a_lockspace_is_reported(lab):
     """Starting a lockspace that is already running must return an error."""
-    filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
+    cluster = Cluster(lab, node_class=CorosyncNode)
+    start_dlm_controld(cluster)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount(1, 2)
     status, output = lab.hosts[1].try_run('echo 1 | dd of=/sys/kernel/dlm/gfs/control')
     assert status and 'Invalid argument' in output
     filesystem.write_on_all([1, 2])
 
 
-@with_vcs_dlmd
+@with_vcs_dlm
 @pytest.mark.lab(portable=False)
 @pytest.mark.lab(fix='retry-a-busy-journal')
 def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
@@ -281,26 +237,24 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
     assert filesystem.verify_synced_writes(busy.nodeid) == 1
 
 
-def make_control_lock_value_stale(cluster, journals=4, mkfs_options=''):
+def make_control_lock_value_stale(cluster):
     """Fail node 4, wait until node 1 is between two replay attempts, and return the filesystem.
 
     Node 2 is the master of the control lock. If node 2 fails, the DLM restores the lock's value
     from node 3, whose stale copy does not list the journal of node 4.
     """
-    # The filesystem's name determines which node is the preferred replayer, whose vcs-dlmd starts
-    # the replay without a delay. The name "fs" selects a node other than node 3.
-    lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, 'fs')
-    filesystem.mkfs(journals, mkfs_options)
+    lab, filesystem = cluster.lab, gfs2.Gfs2(cluster)
+    # Without a delay, node 3 would read the control lock before the lab can react.
+    lab.hosts[3].use_kernel_patch('dlm', 'slow-recover-done')
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    filesystem.mkfs(4)
     # The first node to mount is the master of the control lock. Read-only mounts record that a
     # journal needs recovery, but do not replay it.
     for nodeid in 2, 1:
         filesystem.start_mount(nodeid, 'ro').result(120)
     filesystem.mount(3, 4)
     filesystem.create_file_only_in_journal(4)
-
-    # Delay the end of the DLM recovery, because the DLM would finish before the lab can
-    # react. The setting matters only with dlm_controld: vcs-dlmd sets its own delay.
-    lab.hosts[3].try_run(f'echo 50 >/sys/kernel/dlm/{filesystem.name}/recover_done_delay_ms')
 
     # Drop node 3's next request to node 2. Block the port only after node 3 has recovered its
     # locks. For the rest of the DLM recovery, node 3 talks only to node 1.
@@ -319,50 +273,29 @@ def make_control_lock_value_stale(cluster, journals=4, mkfs_options=''):
     return filesystem
 
 
-def evict_master_of_control_lock(cluster, port):
-    """Evict node 2, and delay its fence by a second.
+@with_vcs_dlm
+@pytest.mark.lab(hosts=4, portable=False)
+@pytest.mark.lab(fix='control-lock-is-remastered')
+def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
+    # Nodes 1 and 3 keep quorum on their own.
+    cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
+    filesystem = make_control_lock_value_stale(cluster)
 
-    Node 1's retry timer expires meanwhile, so node 1 is the first to act after the recovery.
-    """
-    lab = cluster.lab
+    # Delay the fence until node 1's retry timer has expired, so that node 1 acts first afterwards.
     lab.hosts[2].expect_exit()
     lab.power.set_mode('failing', target=2)
-    lab.network.block_port(port, (2, 1), (2, 3))
+    lab.network.block_port(CMAN_PORT, (2, 1), (2, 3))
     cluster.wait_members([1, 3])
     lab.sleep(1)
     lab.power.set_mode('normal')
-
-
-@with_dlm_controld
-@pytest.mark.lab(hosts=4, portable=False)
-@pytest.mark.lab(fix='control-lock-is-remastered')
-def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(lab):
-    # Nodes 1 and 3 keep quorum on their own.
-    cluster = Cluster(lab, node_class=CorosyncNode, votes={3: 2})
-    start_dlm_controld(cluster)
-    filesystem = make_control_lock_value_stale(cluster)
-    evict_master_of_control_lock(cluster, COROSYNC_PORT)
-    assert filesystem.verify_synced_writes(1) == 1
-
-
-@with_vcs_dlmd
-@pytest.mark.lab(hosts=4, portable=False)
-def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
-    cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
-    cluster.form()
-    gfs2.start_dlmd(cluster)
-    filesystem = make_control_lock_value_stale(cluster)
-    evict_master_of_control_lock(cluster, CMAN_PORT)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1, 3)
 
 
-@with_vcs_dlmd
+@with_vcs_dlm
 @pytest.mark.lab(hosts=4, portable=False)
 def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(lab):
     cluster = Cluster(lab)
-    cluster.form()
-    gfs2.start_dlmd(cluster)
     filesystem = make_control_lock_value_stale(cluster)
 
     # Let node 1's retry timer expire during the recovery, so that node 1 acts first afterwards.
@@ -376,65 +309,7 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
     filesystem.finish(1, 3)
 
 
-def fail_lock_master_while_daemons_cannot_replay(lab, *nodeids, **layout):
-    """Evict the master of the control lock while vcs-dlmd on these nodes cannot open the disk.
-
-    Node 3 has enough votes to keep quorum on its own. Returns the filesystem.
-    """
-    cluster = Cluster(lab, votes={3: 4}, agent_timeout=2,
-                      options=f'callback_timeout={CALLBACK_TIMEOUT}')
-    cluster.form()
-    gfs2.start_dlmd(cluster)
-    filesystem = make_control_lock_value_stale(cluster, **layout)
-    filesystem.hide_device(*nodeids)
-    since = lab.cursor()
-    evict_master_of_control_lock(cluster, CMAN_PORT)
-    for nodeid in nodeids:
-        lab.wait_for('cannot replay the journals on this node', nodeid, 'dlmd', since)
-    return filesystem
-
-
-@with_vcs_dlmd
-@pytest.mark.lab(hosts=4, portable=False)
-def test_one_dlmd_suffices_to_replay_a_journal_that_gfs2_lost_track_of(lab):
-    filesystem = fail_lock_master_while_daemons_cannot_replay(lab, 3)
-    assert filesystem.verify_synced_writes(1) == 1
-    filesystem.write_on_all([3])
-
-
-@with_vcs_dlmd
-@pytest.mark.lab(hosts=4, portable=False)
-def test_dlmd_retries_a_failed_journal_replay_on_a_filesystem_with_small_blocks(lab):
-    """With small blocks, the journal index is a hashed directory with several leaves."""
-    filesystem = fail_lock_master_while_daemons_cannot_replay(lab, 1, 3, journals=9,
-                                                              mkfs_options='-b 512 -r 32')
-    since = lab.cursor()
-    filesystem.restore_device(3)
-    lab.wait_for(r'replayed 1 journal of failed nodes \([1-9]', 3, 'dlmd', since)
-    assert filesystem.verify_synced_writes(1) == 1
-    filesystem.write_on_all([3])
-    filesystem.unmount(1, 3)
-
-
-@with_vcs_dlmd
-@pytest.mark.lab(hosts=4, portable=False)
-def test_recovery_waits_if_no_dlmd_can_replay_a_journal_that_gfs2_lost_track_of(lab):
-    filesystem = fail_lock_master_while_daemons_cannot_replay(lab, 1, 3)
-    survivors = filesystem.cluster.select([1, 3])
-    # Neither node may be evicted, even if the wait exceeds the callback timeout.
-    lab.sleep(2 * CALLBACK_TIMEOUT)
-    gfs2.wait_fault_reported(survivors, 'no-replay:1', lab.now() + 5)
-
-    # Node 1 is mounted read-only and cannot replay the journal. Fence node 1, so that node 3
-    # replays the journal as the sole survivor.
-    lab.hosts[1].expect_exit()
-    lab.hosts[3].run('vcsctl fence node 1 --yes')
-    assert filesystem.verify_synced_writes(3) == 1
-    gfs2.wait_reported(filesystem.cluster[3], 'status', 'waiting for +nothing')
-    filesystem.write_on_all([3])
-
-
-@with_vcs_dlmd
+@with_vcs_dlm
 @pytest.mark.release
 @with_kasan
 @pytest.mark.lab(fix='during-an-unmount')
@@ -462,7 +337,7 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
     filesystem.unmount(1)
 
 
-@with_vcs_dlmd
+@with_vcs_dlm
 @pytest.mark.lab(fix='clear-the-frozen-state')
 def test_write_during_a_thaw_causes_no_error(lab):
     for host in lab.hosts.values():
@@ -476,7 +351,7 @@ def test_write_during_a_thaw_causes_no_error(lab):
     filesystem.finish()
 
 
-@with_vcs_dlmd
+@with_vcs_dlm
 @pytest.mark.lab(hosts=2)
 @pytest.mark.lab(fix='serialize-the-searches')
 def test_freeze_during_a_journal_head_search_causes_no_oops(lab):

@@ -77,8 +77,6 @@ def test_recovery_survives_a_failed_allocation_in_each_step(lab):
     # Messages 1 to 4 are the DLM's status, names, lookup and lock requests.
     for place in (*(f'step {step}' for step in range(9)), *(f'message {n}' for n in range(1, 5))):
         assert lab.events.find(f'fault in .*, {place}$', since=since), f'no fault in {place}'
-    # Disable fault injection, or the DLM would wait three minutes for its peer's shutdown message.
-    set_dlm_fault_parameters(lab, 1, 2, round=0)
     filesystem.finish(1, 2)
 
 

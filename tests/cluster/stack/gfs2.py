@@ -19,7 +19,7 @@ MOUNT_POINT = '/mnt/gfs2'
 DLM_PORT = 21064
 LOAD_MODULES = '''
 modprobe -a configfs dlm gfs2 {manager}
-grep -q configfs /proc/mounts || mount -t configfs config /sys/kernel/config
+[ -d /sys/kernel/config/dlm ] || mount -t configfs config /sys/kernel/config
 '''
 
 JOURNAL_BYTES = 8 << 20
