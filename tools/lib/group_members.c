@@ -14,10 +14,11 @@ static void parse_group_reply(const struct vcs_message *message, void *arg)
 		.group = vcs_message_string(message, VCS_A_LISTENER),
 		.nodeid = vcs_message_u32(message, VCS_A_NODEID),
 		.level = vcs_message_u32(message, VCS_A_LEVEL),
+		.phase = vcs_message_u32(message, VCS_A_GROUP_PHASE),
 	};
 	const struct walk *walk = arg;
 
-	if (vcs_message_u32(message, VCS_A_GROUP_PHASE) <= VCS_GROUP_RUNNING)
+	if (member.phase <= VCS_GROUP_RUNNING)
 		walk->fn(&member, walk->arg);
 }
 

@@ -9,13 +9,14 @@ struct group_member {
 	const char *group;
 	uint32_t nodeid;
 	enum vcs_level level;
+	enum vcs_group_phase phase;
 };
 
 typedef void (*group_member_fn)(const struct group_member *member, void *arg);
 
 /*
- * Calls @fn for each current member of each group. A member whose daemon has exited or is reloading
- * is included. A member that has left or failed is not. Returns 0 or a negative errno.
+ * Calls @fn for each current member of each group. A member that has left or failed is left out.
+ * Returns 0 or a negative errno.
  */
 int group_members_walk(const char *cluster, group_member_fn fn, void *arg);
 /*

@@ -6,7 +6,6 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <syslog.h>
 #include "corosync_conf.h"
 #include "log.h"
@@ -92,15 +91,13 @@ static struct node_links *cluster_links_add(struct cluster_links *links)
 	return memset(&links->nodes[links->nr++], 0, sizeof(*links->nodes));
 }
 
-/*
- * A node that was removed from the nodelist (a tombstone) gets an empty entry, so that the other
- * nodes keep their positions in cluster_links.nodes.
- */
 static void parse_node(const struct vcs_message *message, void *arg)
 {
+	if (vcs_message_u32(message, VCS_A_NODELIST_STATE) == VCS_NODELIST_TOMBSTONE)
+		return;
 	struct node_links *node = cluster_links_add(arg);
 
-	if (node && vcs_message_u32(message, VCS_A_NODELIST_STATE) != VCS_NODELIST_TOMBSTONE)
+	if (node)
 		node_links_parse(node, message);
 }
 
@@ -109,17 +106,9 @@ static void parse_nodelist(const struct vcs_message *message, void *arg)
 	struct cluster_links *links = arg;
 
 	links->local_nodeid = vcs_message_u32(message, VCS_A_LOCAL_NODE);
-	links->corosync_mtime = (struct timespec){ 0 };
 	links->nr = 0;
 	vcs_message_for_each(message, VCS_A_NODE, parse_node, links);
 }
-
-struct corosync_reader {
-	struct cluster_links *links;
-	struct cluster_links old;
-	bool is_retry;		/* the file has not changed since it was last read */
-	bool lacks_member;	/* the file does not list one of the members */
-};
 
 static bool has_multiple_rings(const struct corosync_node *section)
 {
@@ -129,16 +118,14 @@ static bool has_multiple_rings(const struct corosync_node *section)
 	return false;
 }
 
-/*
- * Add a node from corosync.conf. If a host name cannot be resolved, perhaps because the network is
- * down, the link keeps the address that it had before.
- */
 static void add_corosync_node(void *arg, const struct corosync_node *section)
 {
-	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM };
-	struct corosync_reader *reader = arg;
-	const struct node_links *old = cluster_links_find(&reader->old, section->nodeid);
-	struct node_links *node = cluster_links_add(reader->links);
+	struct cluster_links *links = arg;
+	const struct addrinfo hints = {
+		.ai_socktype = SOCK_DGRAM,
+		.ai_flags = links->numeric_only ? AI_NUMERICHOST : 0,
+	};
+	struct node_links *node = cluster_links_add(links);
 	struct addrinfo *found;
 
 	if (!node)
@@ -147,57 +134,15 @@ static void add_corosync_node(void *arg, const struct corosync_node *section)
 	for (unsigned int link = 0; link < VCS_LINKS_MAX && has_multiple_rings(section); link++) {
 		const char *host = section->ring_addr[link];
 
-		if (!*host)
-			continue;
-		if (!getaddrinfo(host, NULL, &hints, &found)) {
+		if (*host && !getaddrinfo(host, NULL, &hints, &found)) {
 			node->addr[link] = link_addr_from_sockaddr(found->ai_addr);
 			freeaddrinfo(found);
-			continue;
-		}
-		if (!reader->is_retry)
+		} else if (*host && !links->numeric_only) {
 			log_text(LOG_WARNING,
 				 "cannot resolve \"%s\" in %s; replace the name with an IP address",
 				 host, COROSYNC_CONF_PATH);
-		if (old)
-			node->addr[link] = old->addr[link];
-		reader->links->must_reread = true;
+		}
 	}
-}
-
-static void note_if_member_is_missing(const struct vcs_message *message, void *arg)
-{
-	struct corosync_reader *reader = arg;
-
-	if (!cluster_links_find(reader->links, vcs_message_u32(message, VCS_A_NODEID)))
-		reader->lacks_member = true;
-}
-
-static void read_corosync_conf_if_needed(struct cluster_links *links, struct vcs_client *client,
-					 const char *cluster, FILE *file, struct timespec mtime)
-{
-	struct corosync_reader reader = {
-		.links = links,
-		.old = *links,
-		.is_retry = !memcmp(&mtime, &links->corosync_mtime, sizeof(mtime)),
-	};
-
-	if (reader.is_retry && !links->must_reread)
-		return;
-	links->nr = 0;
-	links->must_reread = false;
-	corosync_conf_walk_nodes(file, add_corosync_node, &reader);
-	/*
-	 * Corosync is not using a file that lacks a member, such as a half-written file. Read the
-	 * file again next time, because the member may be about to leave.
-	 */
-	vcs_client_begin(client, VCS_CMD_GET_NODE);
-	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
-	if (vcs_client_dump(client, note_if_member_is_missing, &reader) || reader.lacks_member ||
-	    !cluster_links_find(links, links->local_nodeid)) {
-		*links = reader.old;
-		links->must_reread = true;
-	}
-	links->corosync_mtime = mtime;
 }
 
 static void parse_local_nodeid_if_userbridge(const struct vcs_message *message, void *nodeid)
@@ -211,7 +156,6 @@ static bool update_from_corosync(struct cluster_links *links, struct vcs_client 
 				 const char *cluster)
 {
 	uint32_t nodeid = 0;
-	struct stat st;
 	FILE *file;
 
 	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
@@ -222,8 +166,8 @@ static bool update_from_corosync(struct cluster_links *links, struct vcs_client 
 	if (!file)
 		return false;
 	links->local_nodeid = nodeid;
-	if (!fstat(fileno(file), &st))
-		read_corosync_conf_if_needed(links, client, cluster, file, st.st_mtim);
+	links->nr = 0;
+	corosync_conf_walk_nodes(file, add_corosync_node, links);
 	fclose(file);
 	return links->nr;
 }

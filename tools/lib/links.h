@@ -9,7 +9,6 @@
 #include <libvcs.h>
 #include <net/if.h>
 #include <netinet/in.h>
-#include <time.h>
 
 struct link_addr {
 	int family;		/* 0 for an unused link */
@@ -28,9 +27,8 @@ struct cluster_links {
 	uint32_t local_nodeid;
 	size_t nr;
 	struct node_links nodes[VCS_NODELIST_MAX_NODES];
-	/* The mtime that corosync.conf had when it was last read, or 0 if it is not in use. */
-	struct timespec corosync_mtime;
-	bool must_reread;	/* corosync.conf was rejected, or has an unresolved host name */
+	/* Set by the caller: leave out the host names in corosync.conf, as DNS may hang. */
+	bool numeric_only;
 };
 
 /* Parses a numeric IPv4 or IPv6 address. Returns false if @text is anything else. */
@@ -52,12 +50,9 @@ void node_links_parse(struct node_links *links, const struct vcs_message *node);
 bool nodes_share_link(const struct node_links *a, const struct node_links *b, unsigned int link);
 
 /*
- * Refresh @links from the provider's nodelist or from corosync.conf. Requires root, and @links must
- * be zeroed before the first call. Returns false, and changes nothing, if this node has not joined
- * or the links are unknown.
- *
- * Host names are resolved only when corosync.conf has changed. A member's link 0 address is taken
- * from the view.
+ * Read @links from the provider's nodelist or from corosync.conf. Requires root. Returns false if
+ * this node has not joined or the links are unknown. A member's link 0 address is taken from the
+ * view.
  */
 bool cluster_links_update(struct cluster_links *links, struct vcs_client *client,
 			  const char *cluster);

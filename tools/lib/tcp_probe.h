@@ -12,6 +12,9 @@
 #include <linux/vcs.h>
 
 #define REACH_PORT	21064
+#define REACH_PORT_TEXT	REACH_QUOTE(REACH_PORT)
+#define REACH_QUOTE(macro)	REACH_QUOTE_VALUE(macro)
+#define REACH_QUOTE_VALUE(value) #value
 #define REACH_MAX	VCS_GROUP_MEMBERS_MAX
 #define REACH_LOSS_UNKNOWN	(-1)
 

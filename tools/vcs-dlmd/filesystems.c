@@ -78,8 +78,6 @@ void filesystems_read(struct filesystems *list, const char *cluster)
 		file_read_line(text, sizeof(text), LISTENER_DIR "/level", cluster, fs->name);
 		if (strcmp(text, "fs"))
 			continue;
-		file_read_line(text, sizeof(text), LISTENER_DIR "/waiting_for", cluster, fs->name);
-		fs->waits_for_journals = !strcmp(text, "journals");
 		fs->device = read_device(cluster, fs->name);
 		list->nr += fs->device && read_status(fs, cluster);
 	}

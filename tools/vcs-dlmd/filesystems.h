@@ -18,7 +18,6 @@ struct filesystem {
 	bool may_write;		/* the mount has passed the checks of its disk */
 	bool is_flushing_log;
 	bool is_frozen_here;
-	bool waits_for_journals;
 };
 
 struct filesystems {

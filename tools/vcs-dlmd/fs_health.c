@@ -208,11 +208,9 @@ enum stall fs_health_sample(const char *cluster, const struct filesystems *files
 		sample_device_stack(fs->device, fs->is_flushing_log);
 		if (fs->is_frozen_here)
 			stall = STALL_FROZEN;
-		else if (fs->waits_for_journals && !stall)
-			stall = STALL_JOURNALS;
 	}
 
-	/* A freeze for a snapshot, or a check of the journals, rarely lasts for two calls. */
+	/* A freeze for a snapshot rarely lasts for two calls. */
 	bool has_lasted = stall == last;
 
 	last = stall;

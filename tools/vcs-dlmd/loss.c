@@ -8,7 +8,7 @@
 
 void loss_measure(const char *cluster, const struct members *members, bool only_dlm, int *loss)
 {
-	static struct cluster_links links;
+	struct cluster_links links = { .numeric_only = true };
 	const struct node_links *self = NULL;
 	struct vcs_client *client;
 

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 #include <syslog.h>
 #include "lib/dlm_group.h"
+#include "lib/group_members.h"
 #include "lib/log.h"
 #include "members.h"
 
@@ -49,26 +50,23 @@ static void parse_node(const struct vcs_message *message, void *arg)
 }
 
 /* The members of one group are consecutive, and there are at most 128 groups. */
-static void parse_group_member(const struct vcs_message *message, void *arg)
+static void note_group_member(const struct group_member *member, void *arg)
 {
-	const char *group = vcs_message_string(message, VCS_A_LISTENER);
-	uint32_t phase = vcs_message_u32(message, VCS_A_GROUP_PHASE);
 	struct group_walk *walk = arg;
 	struct members *members = walk->members;
-	struct member *node = (struct member *)members_find(members,
-							    vcs_message_u32(message, VCS_A_NODEID));
+	struct member *node = (struct member *)members_find(members, member->nodeid);
 
-	if (strcmp(group, walk->group)) {
-		snprintf(walk->group, sizeof(walk->group), "%s", group);
+	if (strcmp(member->group, walk->group)) {
+		snprintf(walk->group, sizeof(walk->group), "%s", member->group);
 		walk->bit = walk->bit ? walk->bit << 1 : 1;
 	}
-	if (!strcmp(group, DLM_PEERS_GROUP)) {
-		members->is_settled &= node && !node->is_suspect && phase == VCS_GROUP_RUNNING;
+	if (!strcmp(member->group, DLM_PEERS_GROUP)) {
+		members->is_settled &= node && !node->is_suspect &&
+				       member->phase == VCS_GROUP_RUNNING;
 		if (node)
 			node->runs_dlm = true;
-	} else if (node && dlm_group_lockspace_name(group) &&
-		   vcs_message_u32(message, VCS_A_LEVEL) == VCS_LEVEL_FS &&
-		   phase != VCS_GROUP_JOINING && phase <= VCS_GROUP_RUNNING) {
+	} else if (node && dlm_group_lockspace_name(member->group) &&
+		   member->level == VCS_LEVEL_FS && member->phase != VCS_GROUP_JOINING) {
 		node->lockspaces |= walk->bit;
 	}
 }
@@ -90,7 +88,7 @@ void members_query(struct members *members, const char *cluster)
 		return;
 	if (vcs_client_call(begin(client, VCS_CMD_GET_CLUSTER, cluster), parse_cluster, members) ||
 	    vcs_client_dump(begin(client, VCS_CMD_GET_NODE, cluster), parse_node, members) ||
-	    vcs_client_dump(begin(client, VCS_CMD_GET_GROUP, cluster), parse_group_member, &walk))
+	    group_members_walk(cluster, note_group_member, &walk))
 		*members = (struct members){};
 	vcs_client_close(client);
 }

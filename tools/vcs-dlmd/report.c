@@ -6,7 +6,6 @@
 #include "report.h"
 
 const char *const stall_names[NR_STALLS] = {
-	[STALL_JOURNALS] = "journals",
 	[STALL_FROZEN] = "frozen",
 	[STALL_DISK] = "disk",
 };

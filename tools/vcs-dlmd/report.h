@@ -17,7 +17,6 @@
 /* The ways in which one node can stall the others, in ascending order of precedence. */
 enum stall {
 	STALL_NONE,
-	STALL_JOURNALS,
 	STALL_FROZEN,
 	STALL_DISK,
 	NR_STALLS,

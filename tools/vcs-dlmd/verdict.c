@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Which node causes a stall, and which nodes to evict. */
 #include <stdio.h>
+#include "lib/quorum.h"
 #include "partition.h"
 #include "verdict.h"
 
@@ -62,8 +63,6 @@ void verdict_find_cause(const struct survey *survey, char cause[VERDICT_MAX])
 			 survey->reports[__builtin_ctzll(culprits)].nodeid);
 	else if (!survey->nr || !worst->stall)
 		*cause = '\0';
-	else if (worst->stall == STALL_JOURNALS)
-		snprintf(cause, VERDICT_MAX, "%s", stall_names[worst->stall]);
 	else
 		snprintf(cause, VERDICT_MAX, "%s:%u", stall_names[worst->stall], worst->nodeid);
 }
@@ -83,8 +82,7 @@ static bool is_quorate_without(const struct survey *survey, const struct members
 		votes += stays ? node->votes : 0;
 		has_tie_breaker |= stays && node->nodeid == members->tie_breaker;
 	}
-	return votes >= members->quorum ||
-	       (has_tie_breaker && 2 * votes == members->expected_votes);
+	return votes_are_quorum(votes, has_tie_breaker, members->quorum, members->expected_votes);
 }
 
 /* Two nodes are known to be connected only if at least one of them has a complete report. */

@@ -2,6 +2,7 @@
 /* Cluster state queries that several commands share, and selection of the default cluster. */
 #include <stdlib.h>
 #include <string.h>
+#include "lib/quorum.h"
 #include "vcsctl.h"
 
 bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name)
@@ -165,8 +166,8 @@ const char *vcsctl_incarnation_text(const json_t *object)
 
 bool votes_reach_quorum(const json_t *cluster, int64_t votes, bool with_tie_breaker)
 {
-	return votes >= vcs_json_int(cluster, "quorum") ||
-	       (with_tie_breaker && 2 * votes == vcs_json_int(cluster, "expected_votes"));
+	return votes_are_quorum(votes, with_tie_breaker, vcs_json_int(cluster, "quorum"),
+				vcs_json_int(cluster, "expected_votes"));
 }
 
 int64_t vcsctl_votes_left_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster,

@@ -52,8 +52,7 @@ static void every_node_names_the_same_cause(void **state)
 		{ { "- cut:2: cut:3: end", NO_DAEMON, NO_DAEMON }, "tcp:1" },
 		{ { FINE, "- cut:1:ls end", FINE }, "tcp:1" },
 		{ { "- frozen end", FINE, "- disk end" }, "disk:3" },
-		{ { "- journals end", "- frozen end", FINE }, "frozen:2" },
-		{ { FINE, "- journals end", FINE }, "journals" },
+		{ { FINE, "- frozen end", FINE }, "frozen:2" },
 		{ { FINE, "- cut:9:xs cut:2:xs end", FINE }, "" },
 	};
 

@@ -160,7 +160,7 @@ static void check_witness(struct check *check, uint32_t nodeid)
 			     node_name_or_id(check, nodeid));
 	else if (*group)
 		check_report(check, CHECK_FAIL, label,
-			     "is a witness, but is a member of group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
+			     "is a witness, but is a member of group %s. If it fails, recovery will wait for a fence that cannot succeed. Unmount GFS2, and stop and disable all cluster services on it, except vcs@%s",
 			     group, check->conf->cluster);
 	else if (err)
 		check_report(check, CHECK_WARN, label,

@@ -629,7 +629,7 @@ static int load_fence_sections(const struct change *change, struct set_args *arg
 	if (!ret && conf_node_is_witness(conf, args->nodeid) &&
 	    node_is_in_any_group(change, args->nodeid))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s cannot become a witness, because it is running cluster services, which require a fence device; stop vcs-dlmd and vcs-guestd on it first",
+				   "%s cannot become a witness, because it is running cluster services, which require a fence device; unmount GFS2, and stop vcs-guestd and shared volume groups on it first",
 				   get_node_label(change, args->nodeid));
 	return ret;
 }

@@ -3,6 +3,7 @@
 #ifndef VCSCTL_STATUS_H
 #define VCSCTL_STATUS_H
 
+#include "lib/tcp_probe.h"
 #include "vcsctl/config/conf.h"
 
 #define QUORUM_REMEDY \
@@ -115,7 +116,8 @@ static inline bool dlm_link_is_blocked(const json_t *link)
 	"stalls are not diagnosed, and no disk heartbeats protect against a wrong manual override"
 #define DLMD_MISSING_REMEDY	"run \"systemctl restart vcs-dlmd@%s\""
 #define BLOCKED_LINK_TEXT	"carries heartbeats but no locks"
-#define BLOCKED_LINK_REMEDY	"allow TCP port 21064 on that link in the firewalls of both nodes"
+#define BLOCKED_LINK_REMEDY \
+	"allow TCP port " REACH_PORT_TEXT " on that link in the firewalls of both nodes"
 
 /*
  * Write "was refused AGE ago" and @cause to @text. The message uses the past tense because the log
