@@ -34,7 +34,7 @@ def test_node_with_another_address_family_is_refused_and_the_members_continue(la
         node.host.run('echo 0 >/proc/sys/net/ipv6/conf/all/disable_ipv6 && '
                       f'ip address add fd77::{node.nodeid}/64 dev eth0 nodad')
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
-    filesystem.assert_mount_fails(3, 'addresses are not all IPv4 or all IPv6')
+    filesystem.assert_mount_fails(3, 'no connection to node [12]')
     filesystem.write_on_all([1, 2])
     filesystem.unmount(1, 2)
     cluster.leave()

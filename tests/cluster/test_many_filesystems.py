@@ -26,7 +26,10 @@ def test_ten_filesystems_recover_within_the_time_limit(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**filesystems.needs(5), **CMAN_ONLY)
 def test_journal_replays_are_spread_over_the_survivors(lab):
-    """Node 1 is the preferred replayer of filesystems 2, 3 and 5, but mounts 5 read-only."""
+    """Node 1 has the lead for filesystems 2, 3 and 5.
+
+    It mounts number 5 read-only, so node 2 must take over once node 1 has found the journal dirty.
+    """
     mounts = Filesystems(Cluster(lab), 5).mkfs()
     mounts.join()
     mounts.mount()
@@ -42,7 +45,7 @@ def test_journal_replays_are_spread_over_the_survivors(lab):
     # in real time another node may win.
     if lab.mode == 'virtual':
         assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
-                [(1, 2), (2, 1), (3, 1), (4, 2), (5, 2)])
+                [(1, 2), (2, 1), (3, 1), (4, 2), (5, 1), (5, 2)])
     assert lab.meets_time_limit(lab.now() - failure, 1.5), \
         'a survivor waited for GFS2 to retry a busy journal'
     mounts.verify_synced_writes(1)
