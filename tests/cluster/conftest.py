@@ -121,15 +121,19 @@ def configurations(node):
              if (changed := apply_variant(needs, variant, *limits))})
 
 
+def is_sampled(node):
+    """Select every DEBUG_SAMPLE-th test of a file. The file's name determines the first one."""
+    names = [name for name in vars(node.module) if name.startswith('test_')]
+    return (names.index(node.name) + zlib.crc32(node.path.name.encode())) % DEBUG_SAMPLE == 0
+
+
 def select_by_tier(node, available):
     """Return {ID: its tier, or None for the tier of the test} of what the tiers run."""
     default = next(iter(available))
     also = {name: tier for tier, names in merge_markers(node, 'also').items() for name in names}
     if unknown := also.keys() - available.keys():
         raise ValueError(f'{node.nodeid}: "also" names {unknown}, not one of {list(available)}')
-    # Hash the name, so that adding or selecting other tests does not change the sample.
-    if ('debug' in available and available[default].needs.mode == 'virtual' and
-            zlib.crc32(node.name.encode()) % DEBUG_SAMPLE == 0):
+    if 'debug' in available and available[default].needs.mode == 'virtual' and is_sampled(node):
         also.setdefault('debug', 'release')
     return also | {default: None} | ({'reverted': 'release'} if 'reverted' in available else {})
 
