@@ -195,15 +195,17 @@ def test_dlmd_unit_can_fail_and_restart_while_gfs2_is_in_use(lab):
     filesystem.start_shared_writers()
 
     def find_daemon():
-        return (not systemd.systemctl(host, 'is-active vcs-dlmd@lab')[0] and
-                host.try_run('exec pidof vcs-dlmd')[1])
+        """Return the PID of the running unit's oldest process, or None."""
+        pids = host.try_run('exec pidof vcs-dlmd')[1].split()
+        is_active = not systemd.systemctl(host, 'is-active vcs-dlmd@lab')[0]
+        return min(map(int, pids), default=None) if is_active else None
 
     start_time = lab.now()
     # WatchdogSec ends a hang.
     for signal, timeout in ('KILL', 3), ('TERM', 3), ('STOP', 60):
         old = find_daemon()
         host.run(f'kill -{signal} {old}')
-        lab.poll(lambda: find_daemon() not in (False, '', old), timeout,
+        lab.poll(lambda: find_daemon() not in (None, old), timeout,
                  f'a new daemon after SIG{signal}', max_interval=1)
     for action in 'reload', 'restart', 'stop':
         assert find_daemon()
