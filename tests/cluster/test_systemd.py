@@ -157,7 +157,7 @@ def test_shutdown_unmounts_gfs2_and_leaves(lab, case):
     run_in_namespace(f'cd {gfs2.MOUNT_POINT}; cd /; systemctl start remote-fs.target user')
     # Outside a shutdown, the unit must leave the filesystem alone.
     run_in_namespace('systemctl try-restart vcs-unmount')
-    gfs2.wait_reported(cluster[1], 'listener list', 'dlm:gfs .*running .*2$')
+    gfs2.wait_reported(cluster[1], 'listener list', '(?m)dlm:gfs .*running .*2$')
 
     since = lab.cursor()
     run_in_namespace('systemctl poweroff || true')
