@@ -2,7 +2,8 @@
 """A cluster is upgraded from the baseline version to this tree, one node at a time.
 
 The steps are those of "Upgrading from 1.0.0-rc1" in the release notes, but without packages. The
-baseline has its default installation, with the kernel's own DLM and GFS2.
+baseline has its default installation, with the kernel's own DLM and GFS2. test_groups.py shows that
+an old node cannot join while the new version has a lockspace.
 """
 
 import pathlib
@@ -54,23 +55,25 @@ def start_baseline_dlmd(node):
     node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
 
 
-def upgrade_and_reboot(filesystem, node):
-    """A host boots with this tree's modules and tools."""
+def upgrade_tools(node):
     node.host.run(f'exec sh {PREINST} upgrade')
     install_tools(node, TOP)
     node.fenced.kill()
     node.fenced.wait()
     node.start_fenced()
     assert 'member, quorate' in node.vcsctl('status')[1]
-    filesystem.cluster.leave(node.nodeid)
-    node.host.kill()
-    filesystem.rejoin(node.nodeid)
 
 
-def assert_mount_is_refused(filesystem, nodeid, mounted):
-    assert filesystem.start_mount(nodeid).wait(120)
-    assert not filesystem.lab.hosts[nodeid].glob('/sys/kernel/dlm/*')
-    filesystem.write_on_all([mounted])
+def boot_and_start_mount(filesystem, nodeid):
+    """A host boots with this tree's modules and tools."""
+    filesystem.rejoin(nodeid, mount=False)
+    return filesystem.start_mount(nodeid)
+
+
+def reboot_and_start_mount(filesystem, nodeid):
+    filesystem.cluster.leave(nodeid)
+    filesystem.lab.hosts[nodeid].kill()
+    return boot_and_start_mount(filesystem, nodeid)
 
 
 def test_upgrade_needs_one_unmount_and_keeps_the_membership(lab):
@@ -88,30 +91,28 @@ def test_upgrade_needs_one_unmount_and_keeps_the_membership(lab):
 
     filesystem.stop_writers()
     filesystem.unmount()
-    upgrade_and_reboot(filesystem, cluster[1])
-    assert filesystem.verify_synced_writes(1)
-    # Later upgrades need no unmount.
-    lab.hosts[1].run(f'exec sh {PREINST} upgrade')
+    for nodeid in 1, 2:
+        upgrade_tools(cluster[nodeid])
+    mounts = [reboot_and_start_mount(filesystem, 1)]
+    gfs2.wait_reported(cluster[1], 'status', 'upgrade:[23]')
 
-    # Whichever version mounts first keeps the other out.
-    assert_mount_is_refused(filesystem, 2, mounted=1)
-    filesystem.unmount(1)
-    filesystem.mount(3)
-    assert_mount_is_refused(filesystem, 1, mounted=3)
-
-    # The new version replays a journal of the old one.
+    # Node 3 mounts again with the old version, and fails. The new version replays its journal.
     since = lab.cursor()
+    filesystem.mount(3)
     filesystem.create_file_only_in_journal(3)
+    lab.sleep(30)
+    assert mounts[0].running
     lab.hosts[3].kill()
     cluster.wait_fenced(3, since)
-    filesystem.mount(1)
-    filesystem.verify_synced_writes(1)
-    filesystem.rejoin(3)
+    mounts.append(boot_and_start_mount(filesystem, 3))
+    mounts.append(reboot_and_start_mount(filesystem, 2))
+    for mount in mounts:
+        mount.result(120)
+    assert filesystem.verify_synced_writes(1)
 
-    filesystem.start_shared_writers(1, 3)
-    upgrade_and_reboot(filesystem, cluster[2])
+    # Later upgrades need no unmount.
+    lab.hosts[1].run(f'exec sh {PREINST} upgrade')
     filesystem.write_on_all()
-    filesystem.stop_writers()
     filesystem.verify_synced_writes(2)
     fenced = lab.events.find(r'^off (\d+) requested', source='power')
     assert {event.match[1] for event in fenced} == {'3'}
