@@ -23,7 +23,7 @@ SIGNATURE_MARK = b'~Module signature appended~\n'
 # The size of struct module_signature, whose last field is the length of the signature.
 SIGNATURE_INFO_BYTES = 12
 PATCH_LEVEL = 'vcs4'
-# The last version that has the package vcs-gfs2-dkms.
+# The last version in which vcs-gfs2-dkms has a module.
 RC1_COMMIT = '7275805d'
 
 # stub-modules VERSION PATH...: create modules without code, which saves their compilation.
@@ -232,6 +232,21 @@ def rc1_packages():
     return directory
 
 
+def check_upgrade_is_refused_with_a_lockspace(kernel):
+    def describe_installation():
+        return (machine.run("dpkg-query -Wf '${Package} ${Version} ${db:Status-Status}\\n' 'vcs-*' |"
+                            " grep -v not-installed"),
+                [kernel.modinfo('version', module) for module in ('vcs', 'dlm', 'gfs2')])
+
+    machine = kernel.machine
+    before = describe_installation()
+    machine.run('mount -t tmpfs tmpfs /sys; '
+                'mkdir -p /sys/kernel/dlm/data /sys/cluster/alpha/listeners/dlm:data')
+    assert 'in use: data' in machine.run(f'! {APT} {ONLY_VCS} dist-upgrade')
+    machine.run('umount /sys')
+    assert describe_installation() == before
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize('optional', ['', 'vcs-dlm-dkms vcs-gfs2-dkms'], ids=['stock', 'patched'])
 def test_upgrade_from_rc1_installs_the_fixed_modules(machine, optional):
@@ -249,6 +264,7 @@ def test_upgrade_from_rc1_installs_the_fixed_modules(machine, optional):
     assert kernel.modinfo('version', 'gfs2') == ('rc1' if optional else '')
 
     add_apt_repository(machine)
+    check_upgrade_is_refused_with_a_lockspace(kernel)
     output = machine.run(f'{APT} {ONLY_VCS} dist-upgrade')
     assert re.findall(r'from the (\w+) source', output) == ['exact' if optional else 'bundled']
     assert machine.run('vcsctl --version').split()[1] == kernel.modinfo('version', 'vcs')

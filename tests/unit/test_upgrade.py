@@ -170,7 +170,8 @@ def test_package_and_make_install_run_the_conversion(shell, tools, root):
         assert command not in shell(f'{make} DESTDIR=/staging')
 
 
-@pytest.mark.parametrize('package', ['dkms', 'dlm-dkms', 'tools', 'dlmd', 'guestd', 'corosyncd'])
+@pytest.mark.parametrize('package',
+                         ['dkms', 'dlm-dkms', 'gfs2-dkms', 'tools', 'dlmd', 'guestd', 'corosyncd'])
 @pytest.mark.parametrize('directories, in_use', [
     ('kernel/dlm cluster/alpha/listeners/dlm:checked', None),
     ('kernel/dlm/of-dlm_controld', None),
