@@ -6,8 +6,9 @@ import signal
 
 import pytest
 
-from stack import gfs2
+from stack import filesystems, gfs2, ping_pong
 from stack.cluster import Cluster
+from stack.filesystems import Filesystems
 from stack.gfs2 import MOUNT_POINT
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS)
@@ -226,3 +227,16 @@ def test_number_of_posix_locks_is_limited_for_each_user(lab):
               spawn_until(second, f'plocks hold {FILE} 10', 'holds 10: Success'), *holders)
     kill_jobs(spawn_until(first, f'plocks hold {FILE}0 10', 'holds 10: Success'))
     filesystem.finish()
+
+
+@pytest.mark.release
+@pytest.mark.lab(**filesystems.needs(1), software=[ping_pong.SOFTWARE])
+def test_ping_pong_finds_coherent_data(lab):
+    cluster = Cluster(lab)
+    mounts = Filesystems(cluster, 1).mkfs()
+    mounts.join()
+    mounts.mount()
+    for read_write in False, True:
+        print(f'read_write={read_write}: '
+              f'{ping_pong.measure_lock_rate(cluster, read_write):.0f} locks/s')
+    mounts.unmount()
