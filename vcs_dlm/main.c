@@ -110,11 +110,6 @@ static int vcs_dlm_open(const char *wanted, struct dlm_manager_node *local)
 	err = choose_cluster_locked(wanted, cluster_in_use);
 	mutex_unlock(&cluster_lock);
 	err = err ?: nodes_join(cluster_in_use, &local_nodeid);
-	if (!err) {
-		err = report_join(cluster_in_use, local_nodeid);
-		if (err)
-			nodes_leave();
-	}
 	if (err) {
 		forget_cluster();
 		return err;
@@ -127,7 +122,6 @@ static int vcs_dlm_open(const char *wanted, struct dlm_manager_node *local)
 
 static void vcs_dlm_close(void)
 {
-	report_leave();
 	nodes_leave();
 	configfs_tree_remove_local_node();
 	forget_cluster();

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A node is in the group "vcs_dlm" from its first lockspace to its last, and the other members are
- * its peers. It draws a session number when it joins, and all members announce theirs in each
- * recovery that adds a member. Everything about a peer is discarded when it departs, so no state
- * outlives a session, and a node can leave without a handshake.
+ * A node is in the group "dlm" from its first lockspace to its last, and the other members are its
+ * peers. It draws a session number when it joins, and all members announce theirs in each recovery
+ * that adds a member. Everything about a peer is discarded when it departs, so no state outlives a
+ * session, and a node can leave without a handshake. Between recoveries, the group carries the
+ * messages of report.c.
  *
  * A node joins a lockspace only once it has reached all older members. So any two members of a
  * lockspace have each other as peers, and a node with a bad link fails its mount without stopping
  * the lockspace on the others. The group's level is below that of the lockspaces, which therefore
  * recover after a failed peer has been removed.
  *
- * Lock order: nodes_lock, then the locks of the transport.
+ * Lock order: nodes_lock, then the locks of report.c or of the transport.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -22,6 +23,7 @@
 
 #include "conn.h"
 #include "nodes.h"
+#include "report.h"
 #include "transport.h"
 
 /* A peer that has been idle for this long is reported as the cause of a stall. */
@@ -41,7 +43,6 @@ struct older_member {
 static struct vcs_listener listener;
 static struct delayed_work tick;
 static u64 session;
-static u32 stalled_peer;	/* used only by @tick */
 
 /* Protects the following. It is held during nodes_join(), which holds off the callbacks. */
 static DEFINE_MUTEX(nodes_lock);
@@ -52,25 +53,16 @@ static struct older_member older[VCS_GROUP_MEMBERS_MAX];
 static unsigned int nr_older;
 static bool is_started;		/* the transport is */
 static bool is_running;		/* no recovery is in progress */
-static bool has_joined;
-static unsigned long joined_at;	/* jiffies */
+static unsigned long joined_at;	/* jiffies at the first finish(), or 0 */
 static bool is_connected;	/* this node has reached all older members */
 static int end_error;
 
 static void nodes_tick(struct work_struct *work)
 {
 	struct transport_health health;
-	char cause[VCS_NAME_MAX + 1] = "";
 
 	transport_tick(&health);
-	if (health.idle_ms < STALL_MS)
-		health.idlest = 0;
-	if (health.idlest != stalled_peer) {
-		stalled_peer = health.idlest;
-		if (stalled_peer)
-			snprintf(cause, sizeof(cause), "tcp:%u", stalled_peer);
-		vcs_listener_set_waiting_for(&listener, cause);
-	}
+	report_set_stalled_peer(health.idle_ms < STALL_MS ? 0 : health.idlest);
 	queue_delayed_work(transport_queue(), &tick, TRANSPORT_TICK);
 }
 
@@ -95,6 +87,7 @@ static void nodes_begin_recovery_locked(const struct vcs_change *change)
 	u32 i;
 
 	transport_remove_departed(change);
+	report_update_members(change);
 	nr_older = 0;
 	for (i = 0; i < change->nr_members; i++) {
 		has_new_member |= change->members[i].joined;
@@ -119,25 +112,28 @@ static void nodes_on_start(struct vcs_listener *unused, const struct vcs_change 
 	mutex_unlock(&nodes_lock);
 }
 
-static void nodes_on_message(struct vcs_listener *unused, u32 nodeid, const void *data, size_t len)
+static void nodes_receive_announcement_locked(u32 nodeid, const void *data)
 {
 	struct announcement announcement;
 	unsigned int i;
 
-	if (len != sizeof(announcement))
-		return;
-	memcpy(&announcement, data, len);
+	memcpy(&announcement, data, sizeof(announcement));
+	if (nodeid != local_nodeid)
+		transport_add_peer(nodeid, le64_to_cpu(announcement.session));
+	for (i = 0; i < nr_older; i++)
+		if (older[i].nodeid == nodeid)
+			older[i].is_connected = announcement.is_connected != 0;
+	if (!--nr_unannounced)
+		vcs_listener_done(&listener, recovery, 0);
+}
 
+static void nodes_on_message(struct vcs_listener *unused, u32 nodeid, const void *data, size_t len)
+{
 	mutex_lock(&nodes_lock);
-	if (nr_unannounced) {
-		if (nodeid != local_nodeid)
-			transport_add_peer(nodeid, le64_to_cpu(announcement.session));
-		for (i = 0; i < nr_older; i++)
-			if (older[i].nodeid == nodeid)
-				older[i].is_connected = announcement.is_connected != 0;
-		if (!--nr_unannounced)
-			vcs_listener_done(&listener, recovery, 0);
-	}
+	if (is_started && is_running)
+		report_receive(nodeid, data, len);
+	else if (nr_unannounced && len == sizeof(struct announcement))
+		nodes_receive_announcement_locked(nodeid, data);
 	mutex_unlock(&nodes_lock);
 }
 
@@ -145,9 +141,7 @@ static void nodes_on_finish(struct vcs_listener *unused)
 {
 	mutex_lock(&nodes_lock);
 	is_running = true;
-	if (!has_joined)
-		joined_at = jiffies;
-	has_joined = true;
+	joined_at = joined_at ?: jiffies;
 	/* All members know each other now, so connect at once. */
 	if (is_started)
 		mod_delayed_work(transport_queue(), &tick, 0);
@@ -264,6 +258,7 @@ void nodes_leave(void)
 	mutex_unlock(&nodes_lock);
 	if (was_started) {
 		cancel_delayed_work_sync(&tick);
+		report_detach();
 		transport_stop();
 	}
 	vcs_unregister_listener(&listener);
@@ -281,6 +276,8 @@ static int nodes_start_transport_locked(void)
 
 	err = transport_start(&listener, local_nodeid, session);
 	is_started = !err;
+	if (is_started)
+		report_attach(&listener, local_nodeid);
 	return err;
 }
 
@@ -291,7 +288,7 @@ int nodes_join(const char *cluster, u32 *nodeid)
 	listener = (struct vcs_listener) {
 		.net = &init_net,
 		.cluster = cluster,
-		.name = KBUILD_MODNAME,
+		.name = "dlm",
 		.level = VCS_LEVEL_LOCK,
 		.version = VCS_DLM_PROTOCOL_VERSION,
 		.storage_fence_ok = true,
@@ -300,11 +297,10 @@ int nodes_join(const char *cluster, u32 *nodeid)
 	};
 	INIT_DELAYED_WORK(&tick, nodes_tick);
 	session = get_random_u64();
-	stalled_peer = 0;
 
 	mutex_lock(&nodes_lock);
 	is_running = false;
-	has_joined = false;
+	joined_at = 0;
 	is_connected = false;
 	end_error = 0;
 	err = vcs_register_listener(&listener) ?: nodes_start_transport_locked();

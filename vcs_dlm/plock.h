@@ -6,7 +6,7 @@
 #include <linux/mutex.h>
 #include <linux/vcs.h>
 
-#include "message.h"
+#include "plock_msg.h"
 #include "plock_table.h"
 
 struct file;

@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-dlmd writes one line to the file "report" every second. Each change is sent to the group
- * "dlm", and the file "reports" shows the latest line of every member. The daemon is thus in no
+ * vcs-dlmd writes one line to the file "report" every second. Each change is sent to the group of
+ * nodes.c, and the file "reports" shows the latest line of every member. The daemon is thus in no
  * group itself, and nothing ever waits for it (safety.rst, D1). A report that is not renewed
  * becomes empty, which tells the other nodes that the daemon has exited or hangs.
  *
- * The first word of the local report is shown as the group's wait cause, unless it is "-". The rest
- * has no meaning here. The group has the lowest level, so it works while a lockspace is stalled.
+ * The first word of the local report is the daemon's verdict, or "-". It is shown as the group's
+ * wait cause. The rest has no meaning here.
  */
 #include <linux/ctype.h>
 #include <linux/module.h>
 #include <linux/proc_fs.h>
 #include <linux/seq_file.h>
 #include <linux/slab.h>
-#include <linux/vcs.h>
-#include <net/net_namespace.h>
 
-#include "nodes.h"
 #include "report.h"
 
 #define LIFETIME	(5 * HZ)
@@ -27,32 +24,52 @@ struct row {
 	char text[];
 };
 
-static struct vcs_listener listener;
-
 /* Protects the following. */
 static DEFINE_MUTEX(report_lock);
 static LIST_HEAD(rows);
 static char own[VCS_GROUP_MESSAGE_MAX];
 static unsigned long renewed;	/* jiffies */
-static u32 local_nodeid;	/* 0 while @listener is not registered */
+static struct vcs_listener *listener;	/* NULL while this node is not in the group */
+static u32 local_nodeid;
+static u32 stalled_peer;
 static bool is_unsent;
 static bool is_in_flight;	/* only one is, so that none piles up during an outage */
 
 static void report_tick(struct work_struct *work);
 static DECLARE_DELAYED_WORK(tick, report_tick);
 
-static void report_publish_locked(void)
+/* The daemon has compared all nodes, so its verdict goes first. */
+static void report_show_cause_locked(void)
 {
 	char cause[VCS_NAME_MAX + 1];
 
-	if (!local_nodeid || !is_unsent)
-		return;
 	strscpy(cause, own, sizeof(cause));
 	strreplace(cause, ' ', '\0');
-	vcs_listener_set_waiting_for(&listener, strcmp(cause, "-") ? cause : "");
+	if (!strcmp(cause, "-"))
+		*cause = '\0';
+	if (!*cause && stalled_peer)
+		snprintf(cause, sizeof(cause), "tcp:%u", stalled_peer);
+	vcs_listener_set_waiting_for(listener, cause);
+}
+
+void report_set_stalled_peer(u32 nodeid)
+{
+	mutex_lock(&report_lock);
+	if (nodeid != stalled_peer) {
+		stalled_peer = nodeid;
+		report_show_cause_locked();
+	}
+	mutex_unlock(&report_lock);
+}
+
+static void report_publish_locked(void)
+{
+	if (!listener || !is_unsent)
+		return;
+	report_show_cause_locked();
 	if (is_in_flight)
 		return;
-	is_in_flight = !vcs_listener_send(&listener, VCS_NO_RECOVERY, own, strlen(own) + 1);
+	is_in_flight = !vcs_listener_send(listener, VCS_NO_RECOVERY, own, strlen(own) + 1);
 	is_unsent = !is_in_flight;
 	if (is_unsent)
 		mod_delayed_work(system_long_wq, &tick, HZ);
@@ -115,7 +132,7 @@ static void row_free(struct row *row)
 	kfree(row);
 }
 
-static void report_on_message(struct vcs_listener *unused, u32 nodeid, const void *data, size_t len)
+void report_receive(u32 nodeid, const void *data, size_t len)
 {
 	struct row *new = kzalloc(struct_size(new, text, len + 1), GFP_NOIO | __GFP_NOFAIL);
 	struct row *row, *next;
@@ -132,12 +149,7 @@ static void report_on_message(struct vcs_listener *unused, u32 nodeid, const voi
 	mutex_unlock(&report_lock);
 }
 
-static void report_on_stop(struct vcs_listener *unused)
-{
-	vcs_listener_stopped(&listener);
-}
-
-static void report_on_start(struct vcs_listener *unused, const struct vcs_change *change)
+void report_update_members(const struct vcs_change *change)
 {
 	const struct vcs_group_member *member;
 	struct row *row, *next;
@@ -155,54 +167,25 @@ static void report_on_start(struct vcs_listener *unused, const struct vcs_change
 	list_splice(&kept, &rows);
 	report_publish_locked();
 	mutex_unlock(&report_lock);
-	vcs_listener_done(&listener, change->id, 0);
 }
 
-/* The lockspaces work without reports. */
-static void report_on_ended(struct vcs_listener *unused, int error)
+void report_attach(struct vcs_listener *group, u32 nodeid)
 {
-}
-
-static const struct vcs_listener_ops report_ops = {
-	.stop = report_on_stop,
-	.start = report_on_start,
-	.message = report_on_message,
-	.ended = report_on_ended,
-};
-
-int report_join(const char *cluster, u32 nodeid)
-{
-	int err;
-
-	listener = (struct vcs_listener) {
-		.net = &init_net,
-		.cluster = cluster,
-		.name = "dlm",
-		.level = VCS_LEVEL_LOCK,
-		.version = VCS_DLM_PROTOCOL_VERSION,
-		.storage_fence_ok = true,
-		.owner = THIS_MODULE,
-		.ops = &report_ops,
-	};
 	mutex_lock(&report_lock);
-	err = vcs_register_listener(&listener);
-	local_nodeid = err ? 0 : nodeid;
+	listener = group;
+	local_nodeid = nodeid;
+	stalled_peer = 0;
 	is_in_flight = false;
 	is_unsent = false;
 	mutex_unlock(&report_lock);
-	return err;
 }
 
-void report_leave(void)
+void report_detach(void)
 {
 	struct row *row, *next;
 
 	mutex_lock(&report_lock);
-	local_nodeid = 0;
-	mutex_unlock(&report_lock);
-	vcs_unregister_listener(&listener);
-
-	mutex_lock(&report_lock);
+	listener = NULL;
 	list_for_each_entry_safe(row, next, &rows, node)
 		row_free(row);
 	mutex_unlock(&report_lock);

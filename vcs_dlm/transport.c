@@ -17,10 +17,10 @@
 static DEFINE_MUTEX(transport_lock);
 static DEFINE_SPINLOCK(peers_lock);
 static LIST_HEAD(peers);
-static const struct vcs_listener *cluster;	/* NULL while the transport is stopped */
+static const struct vcs_listener *handle;	/* NULL while the transport is stopped */
 static struct peer_context context;
 static struct vcs_node local;
-static struct conn *listeners[VCS_LINKS_MAX];
+static struct conn *sockets[VCS_LINKS_MAX];		/* listening */
 static struct conn_waker acceptor;
 
 static struct peer *find_peer(u32 nodeid)
@@ -65,7 +65,7 @@ void transport_send_msg(void *data)
 static bool accept_one_locked(unsigned int link)
 {
 	struct sockaddr_storage from;
-	struct conn *conn = conn_accept(listeners[link], &from);
+	struct conn *conn = conn_accept(sockets[link], &from);
 	struct peer *peer;
 
 	if (IS_ERR(conn) && PTR_ERR(conn) != -EACCES)
@@ -87,7 +87,7 @@ static void accept_connections(struct work_struct *work)
 
 	mutex_lock(&transport_lock);
 	for (link = 0; link < VCS_LINKS_MAX; link++)
-		if (listeners[link] && accept_one_locked(link))
+		if (sockets[link] && accept_one_locked(link))
 			queue_work(acceptor.queue, work);
 	mutex_unlock(&transport_lock);
 	memalloc_noio_restore(noio);
@@ -101,13 +101,13 @@ static int listen_on_all_links_locked(void)
 	int err = 0;
 
 	for (link = 0; link < VCS_LINKS_MAX; link++) {
-		if (listeners[link] || local.links[link].addr.ss_family == AF_UNSPEC)
+		if (sockets[link] || local.links[link].addr.ss_family == AF_UNSPEC)
 			continue;
 		conn = conn_listen(&local.links[link].addr, &acceptor);
 		if (IS_ERR(conn))
 			err = PTR_ERR(conn);
 		else
-			listeners[link] = conn;
+			sockets[link] = conn;
 	}
 	return err;
 }
@@ -117,7 +117,7 @@ static void update_peer_links_locked(struct peer *peer)
 {
 	struct vcs_node remote;
 
-	if (!vcs_get_node(cluster, peer->nodeid, &remote))
+	if (!vcs_get_node(handle, peer->nodeid, &remote))
 		peer_set_links(peer, &local, &remote);
 }
 
@@ -128,12 +128,12 @@ static int update_links_locked(void)
 	unsigned int link;
 	int err;
 
-	err = vcs_get_node(cluster, context.nodeid, &now);
+	err = vcs_get_node(handle, context.nodeid, &now);
 	if (err)
 		return err;
 	for (link = 0; link < VCS_LINKS_MAX; link++)
 		if (!conn_same_address(&now.links[link].addr, &local.links[link].addr))
-			conn_close(&listeners[link]);
+			conn_close(&sockets[link]);
 	local = now;
 	list_for_each_entry(peer, &peers, node)
 		update_peer_links_locked(peer);
@@ -143,7 +143,7 @@ static int update_links_locked(void)
 void transport_update_links(void)
 {
 	mutex_lock(&transport_lock);
-	if (cluster)
+	if (handle)
 		update_links_locked();
 	mutex_unlock(&transport_lock);
 }
@@ -260,10 +260,10 @@ void transport_stop(void)
 	unsigned int link;
 
 	mutex_lock(&transport_lock);
-	cluster = NULL;
+	handle = NULL;
 	local = (struct vcs_node){};
 	for (link = 0; link < VCS_LINKS_MAX; link++)
-		conn_close(&listeners[link]);
+		conn_close(&sockets[link]);
 	mutex_unlock(&transport_lock);
 
 	transport_remove_departed(NULL);
@@ -293,7 +293,7 @@ int transport_start(const struct vcs_listener *listener, u32 nodeid, u64 session
 	if (context.io_queue && context.delivery_queue) {
 		noio = memalloc_noio_save();
 		mutex_lock(&transport_lock);
-		cluster = listener;
+		handle = listener;
 		err = update_links_locked();
 		mutex_unlock(&transport_lock);
 		memalloc_noio_restore(noio);

@@ -204,8 +204,8 @@ struct vcs_change {
  *                   succession may be merged. While @quorate is false, the other nodes may be about
  *                   to fence this node, so do not acknowledge work to clients.
  * @nodes_changed: Optional. The list of nodes, an address, the state of a link or the state of a
- *                 fence may have changed; see vcs_get_node() and vcs_fence_peer(). The first call
- *                 precedes the first start(). Changes in quick succession may be merged.
+ *                 fence may have changed; see vcs_get_node() and vcs_ensure_fenced(). The first
+ *                 call precedes the first start(). Changes in quick succession may be merged.
  * @ended: Required. The last callback: the listener is no longer in its group, and must unregister.
  *         If @error is -ECONNABORTED, this node is out of the cluster and the other members recover
  *         without it: write nothing more, and discard cached state. After a withdrawal, the other
@@ -444,7 +444,7 @@ void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cau
 int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, const char *reason);
 
 /**
- * vcs_fence_peer() - have another node fenced, and learn whether that has happened
+ * vcs_ensure_fenced() - have another node fenced, and learn whether that has happened
  * @listener: a registered listener, possibly an observer
  * @nodeid: node ID of the target, which need not be in the listener's group
  * @incarnation: the target's incarnation; a member, or one that has failed
@@ -464,8 +464,8 @@ int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, c
  * * %-EINVAL if the target is the local node
  * * %-ENOTCONN, %-EOPNOTSUPP or %-EAGAIN as for vcs_fence_node()
  */
-int __must_check vcs_fence_peer(struct vcs_listener *listener, u32 nodeid, u64 incarnation,
-				const char *reason);
+int __must_check vcs_ensure_fenced(struct vcs_listener *listener, u32 nodeid, u64 incarnation,
+				   const char *reason);
 
 /**
  * vcs_get_node() - get a node's addresses and the states of its links

@@ -45,7 +45,7 @@ static void list_nodes(struct vcs_listener *listener)
 /* A real driver would also do this when its own connection to the peer times out. */
 static void fence_lost_peer(struct vcs_listener *listener)
 {
-	int err = vcs_fence_peer(listener, peer, peer_incarnation, "the replica is unreachable");
+	int err = vcs_ensure_fenced(listener, peer, peer_incarnation, "the replica is cut off");
 
 	if (err == -EINPROGRESS || err == -EAGAIN) {
 		pr_info("writes are suspended until node %u is fenced\n", peer);

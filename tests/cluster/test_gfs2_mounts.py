@@ -58,7 +58,7 @@ def test_waiting_mount_is_reported_and_can_be_killed(lab, has_lockspace):
         assert mount.wait(2)
 
     resume = gfs2.stall_recovery(cluster[3])
-    kill_waiting_mount('dlm:gfs .*start' if has_lockspace else 'vcs_dlm .*tcp:')
+    kill_waiting_mount('dlm:gfs .*start' if has_lockspace else 'dlm .*tcp:')
     resume()
     filesystem.write_on_all([1, 2])
 
@@ -66,7 +66,7 @@ def test_waiting_mount_is_reported_and_can_be_killed(lab, has_lockspace):
     lab.power.set_mode('failing', target=2)
     lab.hosts[2].kill()
     gfs2.wait_reported(cluster[1], 'status', 'fence:2')
-    kill_waiting_mount(f'{"dlm:gfs" if has_lockspace else "vcs_dlm"} .*recovery')
+    kill_waiting_mount(f'{"dlm:gfs" if has_lockspace else "dlm"} .*recovery')
     lab.power.set_mode('normal')
     filesystem.mount(3)
     filesystem.write_on_all([1, 3])

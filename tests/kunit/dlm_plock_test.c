@@ -3,7 +3,7 @@
 #include <linux/errno.h>
 #include <linux/string.h>
 
-#include "vcs_dlm/message.h"
+#include "vcs_dlm/plock_msg.h"
 #include "suite.h"
 
 #define LOCAL		1

@@ -143,7 +143,7 @@ static void malformed_report_changes_nothing_test(struct kunit *test)
 
 static int fence_peer(u32 nodeid, u64 incarnation)
 {
-	return vcs_fence_peer(&observer->listener, nodeid, incarnation, "test");
+	return vcs_ensure_fenced(&observer->listener, nodeid, incarnation, "test");
 }
 
 static void failed_peer_outside_all_groups_is_fenced_test(struct kunit *test)
@@ -171,10 +171,10 @@ static void storage_fence_of_peer_counts_only_if_accepted_test(struct kunit *tes
 	a->listener.storage_fence_ok = true;
 	spy_register(test, cluster, a);
 	fake_method_await_capable(test, cluster);
-	KUNIT_EXPECT_EQ(test, -EINPROGRESS, vcs_fence_peer(&a->listener, 2, 1, NULL));
+	KUNIT_EXPECT_EQ(test, -EINPROGRESS, vcs_ensure_fenced(&a->listener, 2, 1, NULL));
 	vcs_fence_done(fake_method_await_request(test), VCS_FENCE_STORAGE, "preempted");
 	expect_changed(test, true);
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_peer(&a->listener, 2, 1, NULL));
+	KUNIT_EXPECT_EQ(test, 0, vcs_ensure_fenced(&a->listener, 2, 1, NULL));
 	KUNIT_EXPECT_EQ(test, -EINPROGRESS, fence_peer(2, 1));
 	vcs_fence_done(fake_method_await_request(test), VCS_FENCE_SUCCESS, "off");
 	expect_changed(test, true);

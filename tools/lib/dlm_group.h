@@ -5,9 +5,8 @@
 
 #include <string.h>
 
-#define DLM_HEALTH_GROUP	"dlm"
 /* A node is in this group from its first lockspace to its last. */
-#define DLM_PEERS_GROUP		"vcs_dlm"
+#define DLM_PEERS_GROUP		"dlm"
 #define DLM_GROUP_PREFIX	"dlm:"
 
 /* Returns NAME if @group is the lockspace group "dlm:NAME", and otherwise NULL. */

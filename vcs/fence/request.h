@@ -25,7 +25,7 @@ u64 vcs_fence_report_if_lease_expired_locked(struct vcs_fencing *fencing,
  */
 int vcs_request_fence_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			     const char *reason);
-/* Implements vcs_fence_peer(). If @storage_ok is true, a storage fence is sufficient. */
+/* Implements vcs_ensure_fenced(). If @storage_ok is true, a storage fence is sufficient. */
 int vcs_ensure_fenced_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			     bool storage_ok, const char *reason);
 /*

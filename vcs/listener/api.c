@@ -168,7 +168,8 @@ int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, c
 }
 EXPORT_SYMBOL_GPL(vcs_fence_node);
 
-int vcs_fence_peer(struct vcs_listener *listener, u32 nodeid, u64 incarnation, const char *reason)
+int vcs_ensure_fenced(struct vcs_listener *listener, u32 nodeid, u64 incarnation,
+		      const char *reason)
 {
 	struct vcs_listener_state *st = listener_lock_if_member(listener);
 	int err;
@@ -180,7 +181,7 @@ int vcs_fence_peer(struct vcs_listener *listener, u32 nodeid, u64 incarnation, c
 	vcs_listener_unlock(st);
 	return err;
 }
-EXPORT_SYMBOL_GPL(vcs_fence_peer);
+EXPORT_SYMBOL_GPL(vcs_ensure_fenced);
 
 int vcs_get_next_node(const struct vcs_listener *listener, u32 after, struct vcs_node *node)
 {

@@ -3,6 +3,7 @@
 #include "model.h"
 #include "vcs_dlm/admit.h"
 #include "vcs_dlm/configfs.h"
+#include "vcs_dlm/report.h"
 #include "vcs_dlm/transport.h"
 
 struct net *module_net;
@@ -37,6 +38,28 @@ int plocks_proc_create(struct plocks *plocks)
 }
 
 void plocks_proc_remove(struct plocks *plocks)
+{
+}
+
+void report_attach(struct vcs_listener *group, u32 nodeid)
+{
+}
+
+void report_detach(void)
+{
+}
+
+void report_update_members(const struct vcs_change *change)
+{
+}
+
+/* The model sends no reports. */
+void report_receive(u32 nodeid, const void *data, size_t len)
+{
+	BUG_ON(true);
+}
+
+void report_set_stalled_peer(u32 nodeid)
 {
 }
 

@@ -212,7 +212,6 @@ static bool check_stalled_listeners(struct check *check)
 		 * because brief faults have already been filtered out.
 		 */
 		if (!*cause || wait_cause_is_reported_elsewhere(cause) ||
-		    stall_is_overruled(listeners, listener) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
 			continue;
 		check_report(check, CHECK_FAIL, vcs_json_str(listener, "listener"),

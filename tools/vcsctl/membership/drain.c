@@ -49,7 +49,7 @@ static bool listener_ends_in_drain(const char *cluster, const json_t *listener)
 
 	if (!lockspace)
 		return !strcmp(vcs_json_str(listener, "level"), "observer") ||
-		       !strcmp(name, DLM_HEALTH_GROUP) || !strcmp(name, DLM_PEERS_GROUP) ||
+		       !strcmp(name, DLM_PEERS_GROUP) ||
 		       !strcmp(name, GUESTD_GROUP) || !strcmp(name, DRAIN_LOCK) ||
 		       starts_with(name, DISTRUST_GROUP_PREFIX) ||
 		       starts_with(name, FENCE_RECORD_GROUP_PREFIX);

@@ -103,7 +103,7 @@ bool stall_cause_is_fault(const char *cause)
 
 /*
  * The kernel reports only the first waiting listener, which may itself be blocked by another
- * listener's fault. And vcs_dlm names its idlest peer, whereas vcs-dlmd has compared all nodes.
+ * listener's fault.
  */
 void stall_refine_wait_cause(struct vcsctl *ctl, json_t *cluster)
 {
@@ -113,31 +113,17 @@ void stall_refine_wait_cause(struct vcsctl *ctl, json_t *cluster)
 	size_t i;
 
 	if (strcmp(cause, "journals") && !starts_with(cause, "recovery") &&
-	    !starts_with(cause, "start") && !starts_with(cause, "tcp:"))
+	    !starts_with(cause, "start"))
 		return;
 	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER,
 				    vcs_json_str(cluster, "cluster"), &e);
 	json_array_foreach(listeners, i, listener) {
 		cause = vcs_json_str(listener, "waiting_for");
-		if ((stall_cause_is_fault(cause) || starts_with(cause, "fence:")) &&
-		    !stall_is_overruled(listeners, listener))
+		if (stall_cause_is_fault(cause) || starts_with(cause, "fence:"))
 			json_object_set(cluster, "waiting_for",
 					json_object_get(listener, "waiting_for"));
 	}
 	json_decref(listeners);
-}
-
-bool stall_is_overruled(const json_t *listeners, const json_t *listener)
-{
-	const json_t *other;
-	size_t i;
-
-	json_array_foreach(listeners, i, other)
-		if (other != listener &&
-		    !strcmp(vcs_json_str(other, "listener"), DLM_HEALTH_GROUP) &&
-		    starts_with(vcs_json_str(other, "waiting_for"), "tcp:"))
-			return starts_with(vcs_json_str(listener, "waiting_for"), "tcp:");
-	return false;
 }
 
 /* Returns the time since the node became suspect, or -1 if the cluster log has no such entry. */

@@ -148,8 +148,6 @@ void walk_unfence_states(struct vcsctl *ctl, const json_t *cluster, unfence_meth
 bool stall_cause_is_fault(const char *cause);
 /* Set "waiting_for" in @cluster to the fault that blocks a recovery, if there is one. */
 void stall_refine_wait_cause(struct vcsctl *ctl, json_t *cluster);
-/* Whether vcs-dlmd has found the true culprit of the "tcp:N" that @listener waits for. */
-bool stall_is_overruled(const json_t *listeners, const json_t *listener);
 /* Returns how long the wait named by "waiting_for" in @cluster has lasted, or -1 if unknown. */
 int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
 /* Write @cause to @text, with the name of a node in place of its ID. Returns @text. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The format of the messages that the members of a lockspace send to their group. */
-#ifndef VCS_DLM_MESSAGE_H
-#define VCS_DLM_MESSAGE_H
+#ifndef VCS_DLM_PLOCK_MSG_H
+#define VCS_DLM_PLOCK_MSG_H
 
 #include <linux/vcs.h>
 

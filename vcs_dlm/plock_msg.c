@@ -5,7 +5,7 @@
 #include <linux/limits.h>
 #include <linux/string.h>
 
-#include "message.h"
+#include "plock_msg.h"
 
 void ls_message_set_lock(struct ls_message *message, unsigned int index, const struct plock *lock)
 {
