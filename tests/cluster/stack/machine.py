@@ -67,7 +67,9 @@ class Machine:
     def _run(self):
         host, lab = self.host, self.lab
         while True:
-            lab.wait_until(lambda: host.state in ('up', 'off'), math.inf)
+            # QEMU closes the agent's connection some time before its process has exited.
+            lab.wait_until(lambda: host.state == 'off' or
+                           host.state == 'up' and host.agent.connected, math.inf)
             if host.state == 'off':
                 try:
                     lab.wait_until(lambda: host.state != 'off', OFF_SECONDS)
