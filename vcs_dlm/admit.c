@@ -54,8 +54,8 @@ static int admission_thread(void *data)
 	char *argv[6] = { helper, admission->check, "--", admission->cluster, admission->lockspace };
 	int status = -EOPNOTSUPP;
 
-	/* Such a kernel runs another program, or none, and reports success. */
-	if (!IS_ENABLED(CONFIG_STATIC_USERMODEHELPER))
+	/* With an empty or a static path, the kernel reports success without running the helper. */
+	if (*helper && !IS_ENABLED(CONFIG_STATIC_USERMODEHELPER))
 		status = call_usermodehelper(helper, argv, NULL, UMH_WAIT_PROC);
 	admission->result = wait_status_to_error(admission, status);
 	complete(&admission->done);

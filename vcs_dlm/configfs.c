@@ -7,11 +7,12 @@
  *	spaces/NAME			the lockspaces to adopt after a restart
  *	spaces/NAME/nodes/N		whether other nodes use a volume group that is to be removed
  *
- * A change of a directory waits for its readers, and any user can stall in readdir(). So each
- * lockspace has a worker for its changes. While the worker waits for a reader, opendir() waits for
- * the worker. The worker adds members before it removes any.
+ * A change of a directory waits for its readers, which can stall in readdir(). So only root may
+ * read, and each lockspace has a worker for the changes in a recovery. While the worker waits for a
+ * reader, opendir() waits for the worker. The worker adds members before it removes any.
  */
 #include <linux/configfs.h>
+#include <linux/fs.h>
 #include <linux/module.h>
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
@@ -244,6 +245,8 @@ int configfs_tree_create(void)
 	if (err)
 		return err;
 	cluster = dir_create(NULL, "cluster", 0, &cluster_type);
+	/* configfs has no way to choose a directory's mode, but keeps its inode. */
+	d_inode(cluster->group.cg_item.ci_dentry)->i_mode &= ~0077;
 	comms = dir_create(cluster, "comms", 0, &plain_type);
 	spaces = dir_create(cluster, "spaces", 0, &plain_type);
 	return 0;

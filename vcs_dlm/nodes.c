@@ -8,8 +8,8 @@
  *
  * A node joins a lockspace only once it has reached all older members. So any two members of a
  * lockspace have each other as peers, and a node with a bad link fails its mount without stopping
- * the lockspace on the others. The group's level is below that of the lockspaces, which therefore
- * recover after a failed peer has been removed.
+ * the lockspace on the others. The group's level is below that of the lockspaces, so that it works
+ * while their recovery is stalled.
  *
  * Lock order: nodes_lock, then the locks of report.c or of the transport.
  */

@@ -2,9 +2,10 @@
 /*
  * Keeps one connection to a peer on each link, and moves the frames of stream.c over them.
  *
- * The node with the lower ID dials. It sends a hello with its session number, and the other node
- * replies with its own. Only members know these numbers, and they change whenever a DLM starts. So
- * only a member can connect, and two sessions are never mixed up (safety.rst, K6).
+ * The node with the lower ID dials and sends a hello, and the other node replies with its own. A
+ * hello is a hash that is keyed with both session numbers. Only members know these, and they change
+ * whenever a DLM starts. So only a member can connect, two sessions are never mixed up, and a hello
+ * that reaches the wrong program is of no use to it (safety.rst, K6).
  *
  * One work does all I/O of a peer. The DLM may block while it processes a message, so delivery has
  * a work of its own, which does not hold peer.lock meanwhile.
@@ -14,6 +15,7 @@
 #include <linux/dlm_manager.h>
 #include <linux/sched/mm.h>
 #include <linux/seq_file.h>
+#include <linux/siphash.h>
 #include <linux/slab.h>
 
 #include "peer.h"
@@ -54,12 +56,19 @@ static void link_disconnect(struct peer_link *link)
 	conn_close(&link->conn);
 }
 
-static void link_write_hello(const struct peer *peer, struct conn *conn)
+static __le64 hello_token(u64 from_session, u64 to_session, u32 link)
 {
-	const __le64 session = cpu_to_le64(peer->context->session);
+	const siphash_key_t key = { { from_session, to_session } };
+
+	return cpu_to_le64(siphash_1u32(link, &key));
+}
+
+static void link_write_hello(const struct peer *peer, struct peer_link *link, struct conn *conn)
+{
+	const __le64 token = hello_token(peer->context->session, peer->session, link - peer->links);
 
 	memset(conn->out, 0, HELLO_SIZE);
-	memcpy(conn->out, &session, sizeof(session));
+	memcpy(conn->out, &token, sizeof(token));
 	conn->out_len = HELLO_SIZE;
 }
 
@@ -72,16 +81,17 @@ static void link_dial(struct peer *peer, struct peer_link *link)
 	conn = conn_dial(&link->local, &link->remote.addr, &peer->waker);
 	if (IS_ERR(conn))
 		return;
-	link_write_hello(peer, conn);
+	link_write_hello(peer, link, conn);
 	link->candidate = conn;
 	/* The connection may already be established. */
 	queue_work(peer->waker.queue, &peer->waker.work);
 }
 
 /* Returns 0 once the candidate has sent the peer's hello, and -EAGAIN until then. */
-static int link_await_hello(const struct peer *peer, struct conn *conn)
+static int link_await_hello(const struct peer *peer, struct peer_link *link)
 {
-	__le64 session;
+	const __le64 token = hello_token(peer->session, peer->context->session, link - peer->links);
+	struct conn *conn = link->candidate;
 	int err;
 
 	if (conn_is_dialing(conn))
@@ -93,14 +103,13 @@ static int link_await_hello(const struct peer *peer, struct conn *conn)
 		return err;
 	if (conn->in_len < HELLO_SIZE)
 		return time_after(jiffies, conn->created + HELLO_TIMEOUT) ? -ETIMEDOUT : -EAGAIN;
-	memcpy(&session, conn->in, sizeof(session));
-	return le64_to_cpu(session) == peer->session ? 0 : -EACCES;
+	return memcmp(conn->in, &token, sizeof(token)) ? -EACCES : 0;
 }
 
 /* Returns true if the candidate has become the link's connection. */
 static bool link_check_candidate(struct peer *peer, struct peer_link *link)
 {
-	int err = link->candidate ? link_await_hello(peer, link->candidate) : -EAGAIN;
+	int err = link->candidate ? link_await_hello(peer, link) : -EAGAIN;
 
 	if (err && err != -EAGAIN)
 		conn_close(&link->candidate);
@@ -110,7 +119,7 @@ static bool link_check_candidate(struct peer *peer, struct peer_link *link)
 	swap(link->conn, link->candidate);
 	conn_consume(link->conn, HELLO_SIZE);
 	if (!peer_is_dialed(peer))
-		link_write_hello(peer, link->conn);
+		link_write_hello(peer, link, link->conn);
 	stream_rewind(&peer->stream, link - peer->links);
 	return true;
 }

@@ -39,9 +39,13 @@ void *transport_new_msg(int nodeid, size_t len, gfp_t gfp)
 
 	if (WARN_ON_ONCE(!len || len > STREAM_MESSAGE_MAX))
 		return NULL;
-	msg = stream_msg_alloc(len, gfp);
-	if (!msg)
+	/* The DLM cannot repeat a reply, and writeback may be waiting for it. */
+	msg = stream_msg_alloc(len, gfp) ?: stream_msg_alloc(len, gfp | __GFP_MEMALLOC);
+	if (!msg) {
+		pr_err_ratelimited("no memory for a message to node %d; if locks hang, fence this node\n",
+				   nodeid);
 		return NULL;
+	}
 	msg->nodeid = nodeid;
 	return msg->data;
 }
@@ -137,7 +141,10 @@ static int update_links_locked(void)
 	local = now;
 	list_for_each_entry(peer, &peers, node)
 		update_peer_links_locked(peer);
-	return listen_on_all_links_locked();
+	err = listen_on_all_links_locked();
+	if (err == -EADDRINUSE)
+		pr_err("TCP port %u is in use; \"ss -ltp\" shows by what\n", CONN_PORT);
+	return err;
 }
 
 void transport_update_links(void)
@@ -298,9 +305,6 @@ int transport_start(const struct vcs_listener *listener, u32 nodeid, u64 session
 		mutex_unlock(&transport_lock);
 		memalloc_noio_restore(noio);
 	}
-	if (err == -EADDRINUSE)
-		pr_err("cannot start the DLM: TCP port %u is in use; \"ss -ltp\" shows by what\n",
-		       CONN_PORT);
 	if (err)
 		transport_stop();
 	return err;

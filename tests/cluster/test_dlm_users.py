@@ -14,6 +14,8 @@ pytestmark = pytest.mark.lab(
     software=[initramfs.packaged_programs('lvm', 'lvm', 'lvmlockd', 'lvmlockctl', 'dmsetup')])
 
 CONFIG = '/sys/kernel/config/dlm/cluster'
+COMMANDED = '-c space /tmp/commands'
+NULL, EXCLUSIVE = 0, 5
 # The hosts have no udev.
 LINK_DEVICES = 'ln -s . /dev/misc'
 LVM_CONF = '''\
@@ -72,6 +74,8 @@ def test_configfs_shows_the_cluster_and_the_members(lab):
                     'echo other >cluster_name'):
         first.run(f'cd {CONFIG}; ! {command}')
 
+    assert 'denied' in first.run(f"! su -s /bin/sh nobody -c 'ls {CONFIG}/spaces'")
+
     release(users.pop())
     lab.poll(lambda: shown_members(first, 'space') == [1], 5, 'node 2 to disappear')
     release(*users)
@@ -80,6 +84,67 @@ def test_configfs_shows_the_cluster_and_the_members(lab):
     first.unload('vcs_dlm')
     first.run(f'mkdir {CONFIG} && rmdir {CONFIG} && modprobe vcs_dlm cluster=lab')
     assert first.run(f'cat {CONFIG}/cluster_name') == 'lab'
+
+
+def start_commanded_users(lab):
+    """Each node also has another lockspace, so its connections outlast a release."""
+    start_cluster(lab)
+    for host in lab.hosts.values():
+        start_user(host, 'other', 'joined')
+    return [start_user(host, COMMANDED, 'joined') for host in lab.hosts.values()]
+
+
+def tell(host, command):
+    """Most commands here must not complete, so there is no event to wait for."""
+    host.run(f'echo {command} >/tmp/commands')
+    host.lab.sleep(0.2)
+
+
+def rejoin_and_heal(host):
+    lab, since = host.lab, host.lab.cursor()
+    start_user(host, COMMANDED)
+    lab.wait_for(r'space: add member', 1, 'kernel', since)
+    lab.network.heal()
+    lab.wait_for('^joined', host.nodeid, 'user', since)
+
+
+@pytest.mark.lab(fix='delayed-messages')
+def test_delayed_reply_of_a_rejoined_node_grants_nothing(lab):
+    users = start_commanded_users(lab)
+    first, second, third = lab.hosts.values()
+    tell(second, f'lock r {NULL}')
+    tell(third, f'lock s {EXCLUSIVE}')
+    lab.wait_for('^granted s', 3, 'user', 0, count=12)
+    # Node 2 is the master, and its replies are delayed until it has left and rejoined.
+    lab.network.block_port(gfs2.DLM_PORT, (2, 1))
+    tell(first, f'lock r {EXCLUSIVE}')
+    tell(second, 'release')
+    users[1].result()
+    lab.wait_for('^granted r', 1, 'user', 0, count=12)
+    tell(first, 'unlock r')
+    # These requests reuse the lock IDs, and stay unanswered.
+    lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
+    tell(first, f'lock s {EXCLUSIVE}')
+    rejoin_and_heal(second)
+    lab.sleep(2)
+    assert not lab.events.find('^granted s', 1, 'user')
+    tell(third, 'unlock s')
+    lab.wait_for('^granted s', 1, 'user', 0, count=12)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(fix='delayed-messages')
+def test_delayed_request_of_a_rejoined_node_leaves_no_lock(lab):
+    users = start_commanded_users(lab)
+    first, second, third = lab.hosts.values()
+    tell(first, f'lock r {NULL}')
+    lab.network.block_port(gfs2.DLM_PORT, (2, 1))
+    tell(second, f'lock r {EXCLUSIVE}')
+    tell(second, 'release')
+    users[1].result()
+    rejoin_and_heal(second)
+    tell(third, f'lock r {EXCLUSIVE}')
+    lab.wait_for('^granted r', 3, 'user', 0, count=12)
 
 
 def test_creators_wait_for_one_join_and_can_be_killed(lab):

@@ -359,3 +359,23 @@ def test_witness_joins_during_a_rolling_upgrade(lab, old):
     # The previous release cannot read a nodelist that records a witness.
     lab.sleep(5)
     lab.run_on_all('[ ! -e /etc/vcs/lab.nodelist ] && vcsctl status | grep "member, quorate"')
+
+
+@pytest.mark.lab(**gfs2.NEEDS, persistent=True)
+def test_recorded_witness_cannot_mount_after_a_join_by_modprobe(lab):
+    """The module parameter knows nothing of its role, and other nodes would never fence it."""
+    def join_by_modprobe(node):
+        node.host.put('/lib/firmware/vcs/lab.key', cluster.key, 0o600)
+        node.host.run(f'exec modprobe vcs_cman join=lab,{node.join_options()}')
+        gfs2.load_modules(node.host)
+
+    cluster, filesystem = start_with_witness(lab)
+    filesystem.unmount(*STORAGE_NODES)
+    lab.run_on_all('exec sync')
+    for host in lab.hosts.values():
+        host.kill()
+    lab.boot(*lab.nodeids)
+    cluster.parallel(join_by_modprobe)
+    since = lab.cursor()
+    assert filesystem.start_mount(WITNESS).wait(60)
+    lab.wait_for('joined without its stored nodelist', WITNESS, 'kernel', since)

@@ -8,10 +8,13 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <libvcs.h>
+#include <limits.h>
 #include <poll.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <syslog.h>
+#include <unistd.h>
 #include "lib/bootstrap_record.h"
 #include "lib/state_version.h"
 #include "kmsg.h"
@@ -105,6 +108,7 @@ int nodelist_verify_and_save(const char *cluster, const char *ls_name)
 	struct bootstrap_node omitted;
 	const char *error = state_version_check(STATE_DIR);
 	enum bootstrap_result result;
+	char stored[PATH_MAX];
 	int err;
 
 	if (error) {
@@ -120,6 +124,14 @@ int nodelist_verify_and_save(const char *cluster, const char *ls_name)
 		log_kmsg(LOG_ERR, "%s: cannot mount: cannot read the nodelist: %s", ls_name,
 			 strerror(-err));
 		return err == -ENOENT ? -ENOTCONN : err;
+	}
+	/* A module parameter knows nothing of later changes to the votes or to a node's role. */
+	snprintf(stored, sizeof(stored), "/etc/vcs/%s.nodelist", cluster);
+	if (!nodelist.config_version && !access(stored, F_OK)) {
+		log_kmsg(LOG_ERR,
+			 "%s: cannot mount: this node has joined without its stored nodelist, %s; join with \"vcsctl cluster up %s\"",
+			 ls_name, stored, cluster);
+		return -EPERM;
 	}
 	result = bootstrap_record_check(cluster, &nodelist.to_check, &omitted);
 	if (result == BOOTSTRAP_RECORD_DAMAGED) {

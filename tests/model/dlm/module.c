@@ -65,6 +65,10 @@ void report_set_stalled_peer(u32 nodeid)
 
 int transport_start(const struct vcs_listener *listener, u32 nodeid, u64 session)
 {
+	static u64 previous;
+
+	BUG_ON(session == previous);
+	previous = session;
 	self->session = session;
 	return 0;
 }
