@@ -3,13 +3,14 @@
 # make                the modules and tools, for the running kernel or KDIR=
 # make modules        only the modules; W=1 and C=2 add the kernel's checks
 # make tools          only the programs and libvcs
-# make kernel-dlm     the fixed dlm.ko and gfs2.ko, and vcs_dlm.ko; KSRC=
+# make kernel-dlm     the fixed dlm.ko and gfs2.ko, and vcs_dlm.ko, which GFS2 needs; KSRC=
 # make install        install them; DESTDIR= and PREFIX= choose where
 # make uninstall      remove them again
 # make deb            Debian packages in build/deb; VERSION= overrides the version
 # make htmldocs       the manual, as HTML in build/html
 # make demo           three hosts, a failure and the recovery; KEEP=1 leaves them up
 #                     PROVIDER=cman|userbridge, CONSUMER=gfs2|kernel-dlm|minigfs|guests
+#                     (kernel-dlm is GFS2 without the daemon vcs-dlmd)
 # make quick          unit tests and models; needs no kernel
 # make check          also KUnit, and one cluster test for each feature
 # make check-slow     style, packages and more cluster tests; SHARE=K/N runs fewer of those
