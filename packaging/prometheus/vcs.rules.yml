@@ -51,6 +51,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: link {{ $labels.link_number }} from node {{ $labels.nodeid }} is down or losing packets"
           command: "vcsctl link list {{ $labels.cluster }}"
+      - alert: VcsLinkBlocked
+        expr: vcs_link_blocked == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: link {{ $labels.link_number }} to node {{ $labels.nodeid }} carries heartbeats but no locks"
+          command: "vcsctl check {{ $labels.cluster }}"
+      - alert: VcsDlmdMissing
+        expr: vcs_nodes_without_dlmd > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }}: a node with GFS2 runs no vcs-dlmd, so its stalls are not diagnosed"
+          command: "vcsctl status {{ $labels.cluster }}"
       - alert: VcsQuorumAtRisk
         expr: vcs_votes <= vcs_votes_needed and vcs_votes < vcs_votes_expected and vcs_votes_needed > 1
         for: 5m
