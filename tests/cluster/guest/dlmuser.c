@@ -3,8 +3,8 @@
  * dlmuser LOCKSPACE [RESOURCE]: create the lockspace with libdlm, and print "joined". Lock the
  * resource exclusively, and print "locked". On SIGTERM, release the lockspace.
  *
- * dlmuser -c LOCKSPACE FIFO: likewise, but obey the commands "lock PREFIX MODE", "unlock PREFIX" and
- * "release" from the FIFO. Each applies to twelve resources, and prints "granted NAME" later.
+ * dlmuser -c LOCKSPACE FIFO: likewise, but obey the commands "lock PREFIX MODE", "unlock PREFIX"
+ * and "release" from the FIFO. Each applies to twelve resources, and prints "granted NAME" later.
  *
  * dlmuser -r DIRECTORY DEVICE: read the directory into a mapping of the device. While the device is
  * suspended, this stalls with the directory locked.
@@ -69,7 +69,9 @@ static void obey_commands(void *lockspace, const char *path)
 	int (*get_fd)(void *) = libdlm("dlm_ls_get_fd");
 	int (*dispatch)(int) = libdlm("dlm_dispatch");
 	static struct resource resources[26][RESOURCES];
-	struct pollfd fds[] = { { open(path, O_RDWR), POLLIN, 0 }, { get_fd(lockspace), POLLIN, 0 } };
+	struct pollfd fds[] = {
+		{ open(path, O_RDWR), POLLIN, 0 }, { get_fd(lockspace), POLLIN, 0 },
+	};
 
 	while (poll(fds, 2, -1) > 0) {
 		char line[64] = "", word[16], prefix;
