@@ -87,7 +87,8 @@ static void obey_commands(void *lockspace, const char *path)
 			struct resource *r = &resources[prefix - 'a'][i];
 
 			snprintf(r->name, sizeof(r->name), "%c%d", prefix, i);
-			if (strcmp(word, "lock") ? unlock(lockspace, r->lksb.sb_lkid, 0, &r->lksb, r) :
+			if (strcmp(word, "lock") ?
+			    unlock(lockspace, r->lksb.sb_lkid, 0, &r->lksb, r) :
 			    request(lockspace, mode, &r->lksb, 0, r->name, strlen(r->name), 0,
 				    print_completion, r, NULL, NULL))
 				err(1, "%s %s", word, r->name);
