@@ -7,6 +7,7 @@
  * No locking or allocation.
  */
 #include <asm/byteorder.h>
+#include <kunit/visibility.h>
 #include <linux/ctype.h>
 #include <linux/errno.h>
 #include <linux/kernel.h>
@@ -337,3 +338,4 @@ int vcs_msg_decode(struct vcs_msg *msg, const void *data, size_t len)
 	}
 	return pos == len ? 0 : -EPROTO;
 }
+EXPORT_SYMBOL_IF_KUNIT(vcs_msg_decode);

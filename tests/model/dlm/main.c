@@ -266,21 +266,21 @@ static void check_mount_is_refused(u64 seed, enum vcs_level level, u32 version)
 	static const struct vcs_listener_ops ops = {
 		.stop = rival_stop, .start = rival_start, .ended = rival_ended,
 	};
-	struct vcs_listener rival = {
+	struct vcs_listener other = {
 		.cluster = CLUSTER, .name = "dlm:data", .level = level, .version = version,
 		.storage_fence_ok = true, .ops = &ops,
 	};
 	const struct mount *mount;
 
 	boot_cluster(seed);
-	rival.net = nodes[1].host->net;
-	WARN_ON(vcs_register_listener(&rival));
+	other.net = nodes[1].host->net;
+	WARN_ON(vcs_register_listener(&other));
 	task_sleep(10 * SECOND);
 	mount = mount_start(&nodes[0], 0, false);
 	task_sleep(10 * SECOND);
 	if (mount->state != GONE || mount->error != -EPROTO)
 		mount_fail(mount, "the mount should have failed with EPROTO");
-	vcs_unregister_listener(&rival);
+	vcs_unregister_listener(&other);
 	check_liveness();
 }
 

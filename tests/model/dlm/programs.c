@@ -80,7 +80,7 @@ struct call *programs_find_call(const struct mount *mount, const struct plock *r
 }
 
 /* Returns a node on which another owner relies on a lock that conflicts with @call, or NULL. */
-static const struct node *find_rival(const struct call *call)
+static const struct node *find_conflicting_node(const struct call *call)
 {
 	const struct mount *other;
 	const struct node *node;
@@ -116,7 +116,7 @@ static void begin_change(struct call *call)
 		call->may_be_overridden = true;
 		/* A request that is still blocked can only take effect after this close(). */
 		if ((call->fl.fl_flags & FL_CLOSE) && call->mount->plocks->running &&
-		    find_rival(other))
+		    find_conflicting_node(other))
 			model_cover("close during a wait", 1);
 		else
 			other->may_be_overridden = true;
@@ -127,7 +127,7 @@ static void end_change(const struct call *call, int result, const u8 *before)
 {
 	struct mount *mount = call->mount;
 	const u8 *vfs = mount->vfs.mode[call->file][call->owner];
-	const struct node *rival = find_rival(call);
+	const struct node *other = find_conflicting_node(call);
 
 	for (unsigned int byte = call->first; byte <= call->last; byte++) {
 		if (result ? !call->is_concurrent && call->mode && vfs[byte] != before[byte] :
@@ -136,9 +136,9 @@ static void end_change(const struct call *call, int result, const u8 *before)
 	}
 	if (result || !call->mode || call->may_be_overridden)
 		return;
-	if (rival)
+	if (other)
 		mount_fail(mount, "a POSIX lock has two owners; the other is on node %u",
-			   rival->nodeid);
+			   other->nodeid);
 	memset(&mount->believed.mode[call->file][call->owner][call->first], call->mode,
 	       call->last - call->first + 1);
 	mount->nr_locks++;
