@@ -11,6 +11,8 @@ from stack.cluster import Cluster
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
 BLOCK_BYTES = 4096
+# The disk heartbeats are in front of the filesystem.
+SUPERBLOCK_OFFSET = 64 << 10
 CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 5
 RECOVERY_SECONDS = 3
@@ -51,7 +53,8 @@ def check_freeze_completes(filesystem, freeze, freezer, survivors):
     freeze.result(RECOVERY_SECONDS)
     frozen = len(lab.disk.records())
     lab.sleep(2)
-    assert not [record for record in lab.disk.records()[frozen:] if record.type == nbdlog.WRITE]
+    assert not [record for record in lab.disk.records()[frozen:]
+                if record.type == nbdlog.WRITE and record.offset >= SUPERBLOCK_OFFSET]
     lab.hosts[freezer].run(THAW)
     for nodeid in survivors:
         filesystem.wait_writes(f'sharer{nodeid}', 3)
