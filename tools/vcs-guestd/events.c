@@ -165,8 +165,10 @@ static bool verify_libvirt_calls_hook(virConnectPtr libvirt, char *error)
 /* Monitors libvirt until the connection is lost, then sets @error. */
 static void monitor_libvirt_connection(virConnectPtr libvirt, char *error)
 {
+	/* Only a function of this type may be cast to another without a warning. */
+	void (*callback)(void) = (void (*)(void))on_domain_lifecycle;
 	int id = virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
-						  VIR_DOMAIN_EVENT_CALLBACK(on_domain_lifecycle),
+						  VIR_DOMAIN_EVENT_CALLBACK(callback),
 						  NULL, NULL);
 	uint64_t probe_ms = 0;
 

@@ -81,7 +81,7 @@ static void check_departures(const struct mount *mount, const struct dlm_manager
 		if (!old || mount->members.instance[i] == mount->recovered.instance[i])
 			continue;
 		for (unsigned int k = 0; k < change->nr_left; k++)
-			has_left |= change->left[k].nodeid == i + 1 &&
+			has_left |= change->left[k].nodeid == (int)i + 1 &&
 				    change->left[k].instance == mount->recovered.instance[i];
 		model_cover(has_left ? "member has left" : "member has failed", 1);
 		if (has_left && !old->has_left_alive)
