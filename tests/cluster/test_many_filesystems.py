@@ -53,7 +53,7 @@ def test_journal_replays_are_spread_over_the_survivors(lab):
 
 def dlmd_wakeups_per_second(node):
     def count_wakeups():
-        status = node.host.run('cat /proc/$(pidof vcs-dlmd)/task/*/status')
+        status = node.host.run('for pid in $(pidof vcs-dlmd); do cat /proc/$pid/status; done')
         return sum(map(int, re.findall(r'^voluntary_ctxt_switches:\s+(\d+)', status, re.M)))
 
     before = count_wakeups()

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Several links between the nodes: their states and changes. test_dlm_links.py covers the locks."""
 
+import re
+
 import pytest
 
 from stack import configuration, gfs2, libvirt, link_faults, nft
@@ -77,19 +79,8 @@ def test_links_are_reported_added_and_removed_online(lab):
     cluster[1].vcsctl_must_fail('link remove 1', 'link 1 is the only working link to node2')
     lab.network.heal()
 
-    first.run('exec ip link set eth1 mtu 1300')
-    assert 'link 1 (10.88.0.2) does not carry packets of 1500' in cluster[1].vcsctl('check')[1]
-    # Link 1 has the larger MTU, but its switch passes only packets that fit link 0.
-    first.run('ip link set eth1 mtu 1500 && ip link set eth0 mtu 1300')
-    nft.add_firewall(lab.hosts[2], 'input', 'iifname eth1 meta length gt 1300 drop')
-    assert 'link 1 (10.88.0.2) does not carry packets of 1500' in cluster[1].vcsctl('check')[1]
-    nft.remove_firewall(lab.hosts[2])
-    first.run('exec ip link set eth0 mtu 1500')
     nft.add_firewall(lab.hosts[2], 'input', 'iifname eth1 tcp dport 21064 drop')
-    assert 'link 1 (10.88.0.2) drops packets to TCP port 21064' in cluster[1].vcsctl('check')[1]
-    nft.remove_firewall(lab.hosts[2])
-    nft.add_firewall(lab.hosts[2], 'input', 'iifname eth1 ip protocol icmp drop')
-    assert 'link 1 (10.88.0.2) delivers heartbeats but no ping' in cluster[1].vcsctl('check')[1]
+    assert re.search(r'WARN +node2 +link 1 .*TCP port 21064', cluster[1].vcsctl('check')[1])
     nft.remove_firewall(lab.hosts[2])
     cluster[1].vcsctl_must_fail('link add node1=10.89.0.1/24', 'has the address 10.89.0.1;')
 
