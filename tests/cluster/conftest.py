@@ -26,6 +26,7 @@ UML_SMP = 'uml-smp'
 # Other kernels and machines that a test can be repeated on.
 VARIANTS = {
     'debug': {'kernel': 'uml-debug'},
+    'uml-trixie': {'kernel': 'uml-trixie'},
     'realtime': {'mode': 'realtime'},
     'qemu': {'mode': 'qemu'},
     'smp': {'mode': 'qemu', 'cpus': 2},
@@ -36,7 +37,7 @@ VARIANTS = {
     'reverted': {},
 }
 # These variants exist only for tests that use the DLM.
-DLM_VARIANTS = ('trixie', 'newest', UML_SMP)
+DLM_VARIANTS = ('uml-trixie', 'trixie', 'newest', UML_SMP)
 # Lockdep and KASAN cost 2.5 times as much, so the release tier repeats only one test in this many.
 DEBUG_SAMPLE = 8
 
@@ -100,7 +101,7 @@ def apply_variant(needs, variant, portable, fix):
     changed = dataclasses.replace(needs, **changes)
     if (changed == needs or (variant in DLM_VARIANTS and not needs.dlm) or
             (changed.mode != needs.mode and not portable and variant != UML_SMP) or
-            (variant in ('debug', 'realtime', UML_SMP) and needs.mode == 'qemu') or
+            (variant in ('debug', 'realtime', 'uml-trixie', UML_SMP) and needs.mode == 'qemu') or
             (needs.kernel and changed.kernel != needs.kernel)):
         return None
     return changed
