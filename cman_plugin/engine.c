@@ -95,6 +95,9 @@ static void engine_run_state_machine_locked(struct cman_engine *engine, struct c
 		else
 			queue_action_locked(engine, action);
 	}
+	if (actions->deadline_ms)
+		hrtimer_start(&engine->deadline, ms_to_ktime(actions->deadline_ms),
+			      HRTIMER_MODE_ABS_SOFT);
 	if (event->type == CMAN_EV_TICK) {
 		cman_tx_queue_removal_notices_locked(engine);
 		cman_links_tick_locked(engine, queue_log_locked);
@@ -242,6 +245,15 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 	if (cman_transport_pool_needs_refill(&engine->transport) ||
 	    (!READ_ONCE(engine->degraded_logged) && cman_timer_degraded_reason()))
 		queue_work(cman_wq, &engine->maintenance);
+}
+
+/* Real-time load can starve this timer. The next tick then does its work. */
+enum hrtimer_restart cman_engine_deadline(struct hrtimer *timer)
+{
+	struct cman_event event = { .type = CMAN_EV_DEADLINE };
+
+	engine_handle_event(container_of(timer, struct cman_engine, deadline), &event, NULL);
+	return HRTIMER_NORESTART;
 }
 
 /*

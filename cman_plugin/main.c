@@ -16,6 +16,7 @@
 
 #include "addr.h"
 #include "autojoin.h"
+#include "compat.h"
 #include "proto/reconfig.h"
 #include "proto/sm.h"
 #include "proto/text.h"
@@ -184,6 +185,8 @@ static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 	engine->transport.receive_bad = cman_engine_count_drop;
 	engine->ticker.tick = cman_engine_tick;
 	engine->ticker.period_ns = (u64)opts->heartbeat_ms * NSEC_PER_MSEC;
+	cman_hrtimer_setup(&engine->deadline, cman_engine_deadline, CLOCK_MONOTONIC,
+			   HRTIMER_MODE_ABS_SOFT);
 	err = engine_alloc_buffers(engine);
 	if (err)
 		goto free_engine;
@@ -234,6 +237,7 @@ static void cman_engine_stop(struct cman_engine *engine)
 	spin_unlock_bh(&engine->lock);
 	if (engine->ticking)
 		cman_ticker_del(&engine->ticker);
+	hrtimer_cancel(&engine->deadline);
 	cancel_work_sync(&engine->deliver_work);
 	cancel_work_sync(&engine->maintenance);
 

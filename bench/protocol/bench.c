@@ -106,6 +106,9 @@ static void node_feed_event(u32 n, struct cman_event *in)
 	in->now_ms = bench->sim.now - node->clock_lag;
 	in->random = sim_random(&bench->sim);
 	cman_sm_step(&node->sm, in, actions);
+	if (actions->deadline_ms)
+		sim_schedule_event(&bench->sim, SIM_DEADLINE,
+				   actions->deadline_ms + node->clock_lag)->node = n;
 	for (i = 0; i < actions->nr; i++) {
 		const struct cman_action *action = &actions->list[i];
 		struct sim_event *event;
@@ -178,6 +181,9 @@ static void deliver_event(const struct sim_event *event)
 		return;
 	if (event->type == SIM_TICK) {
 		node_tick(event->node);
+	} else if (event->type == SIM_DEADLINE) {
+		in.type = CMAN_EV_DEADLINE;
+		node_feed_event(event->node, &in);
 	} else if (event->type == SIM_SUBMIT) {
 		node_submit_until_full(event->node);
 	} else if (event->type == SIM_ADMIT) {

@@ -153,6 +153,20 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
  */
 #define QUORUM_HOLDOFF_MS	3000
 
+/* For this many failure timeouts after a long pause, another is likely, so no removal is rushed. */
+#define WARY_TIMEOUTS		30
+
+/* Return true if the peer has been silent for too long to be explained by a few lost packets. */
+static bool has_long_gap(const struct cman_sm *sm, const struct cman_track *track)
+{
+	return sm->now - track->last_rx_ms > cman_failure_timeout_ms(sm) / 2;
+}
+
+static bool happened_within(const struct cman_sm *sm, u64 at_ms, u64 ms)
+{
+	return at_ms && sm->now - at_ms < ms;
+}
+
 static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_track *track,
 				   u64 incarnation, const struct cman_msg *msg)
 {
@@ -284,6 +298,8 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 
 	if (!from->member && peer->other.incarnation != from->incarnation)
 		peer->prev_other_rx_ms = peer->other.last_rx_ms;
+	if (from->member && peer->member.last_rx_ms && has_long_gap(sm, &peer->member))
+		sm->detect.resumed_ms = sm->now;
 	update_peer_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
 			       from->incarnation, msg);
 	update_unknown_node_status(sm, from->index, msg);
@@ -644,12 +660,92 @@ static void update_failed_members(struct cman_sm *sm)
 
 void cman_detect_tick(struct cman_sm *sm)
 {
+	sm->detect.tick_ms = sm->now;
 	sm->detect.unreachable = find_unreachable_nodes(sm);
 	sm->detect.duplicates = find_duplicate_nodeids(sm);
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return;
 	report_suspect_changes(sm);
 	update_failed_members(sm);
+}
+
+/*
+ * Return true if a member was just heard again after a long gap. That may be the end of an outage
+ * of the whole network, after which a healthy member can look dead for three intervals: one for its
+ * heartbeat to arrive, one for the reports to be withdrawn, and one for our tick.
+ */
+static bool outage_may_be_ending(const struct cman_sm *sm)
+{
+	return happened_within(sm, sm->detect.resumed_ms, 4 * sm->config.heartbeat_ms);
+}
+
+/* The last heartbeat that can save a member is due exactly at its deadline, so allow for jitter. */
+static u64 overdue_at_ms(const struct cman_sm *sm, u32 index)
+{
+	return sm->detect.peers[index].member.deadline_ms + sm->config.heartbeat_ms / 10 + 1;
+}
+
+/*
+ * Return the members that have timed out while this node and the network were evidently working.
+ * After a pause of this node, the deadlines are wrong until the tick has extended them.
+ */
+static cman_set overdue_members(const struct cman_sm *sm)
+{
+	const struct cman_detect *detect = &sm->detect;
+	u64 wary_ms = WARY_TIMEOUTS * cman_failure_timeout_ms(sm);
+	cman_set overdue = 0;
+	u32 i;
+
+	if (!happened_within(sm, detect->tick_ms, 2 * sm->config.heartbeat_ms) ||
+	    happened_within(sm, detect->starved_ms, wary_ms) ||
+	    happened_within(sm, detect->resumed_ms, wary_ms))
+		return 0;
+	cman_for_each(i, sm->members & cman_monitored_nodes(sm)) {
+		if (sm->now >= overdue_at_ms(sm, i))
+			overdue |= cman_bit(i);
+		else if (has_long_gap(sm, &detect->peers[i].member))
+			return 0;
+	}
+	return overdue && cman_is_majority(sm, sm->members & ~overdue) ? overdue : 0;
+}
+
+/* Return the overdue members if every other member reports all of them as unreachable, else 0. */
+static cman_set unanimously_dead_members(const struct cman_sm *sm)
+{
+	cman_set overdue = overdue_members(sm);
+	u32 i;
+
+	cman_for_each(i, sm->members & cman_monitored_nodes(sm) & ~overdue) {
+		const struct cman_track *track = &sm->detect.peers[i].member;
+
+		if (!cman_peer_is_in_same_view(sm, track) || (overdue & ~track->unreachable))
+			return 0;
+	}
+	return overdue;
+}
+
+bool cman_detect_between_ticks(struct cman_sm *sm)
+{
+	cman_set unreported = overdue_members(sm) & ~sm->detect.unreachable;
+
+	sm->detect.unreachable |= unreported;
+	if (unreported)
+		report_suspect_changes(sm);
+	if (!(unanimously_dead_members(sm) & ~sm->detect.dead))
+		return unreported;
+	update_failed_members(sm);
+	return true;
+}
+
+u64 cman_detect_next_deadline(const struct cman_sm *sm)
+{
+	u64 next_tick_ms = sm->detect.tick_ms + sm->config.heartbeat_ms, first = next_tick_ms;
+	u32 i;
+
+	cman_for_each(i, sm->members & cman_monitored_nodes(sm))
+		if (overdue_at_ms(sm, i) > sm->now)
+			first = min_t(u64, first, overdue_at_ms(sm, i));
+	return first < next_tick_ms ? first : 0;
 }
 
 static bool any_failure_is_older_than(const struct cman_sm *sm, cman_set set, u64 age_ms)
@@ -668,8 +764,9 @@ static bool any_failure_is_older_than(const struct cman_sm *sm, cman_set set, u6
 /*
  * Return the failed members to remove now.
  *
- * All dead members are removed together, one heartbeat interval after the first one was declared
- * dead. Evictions wait longer, because a broken link may recover or turn out to be a node failure.
+ * All dead members are removed together: at once if the other members are unanimous, and otherwise
+ * one heartbeat interval after the first one was declared dead. Evictions wait longer, because a
+ * broken link may recover or turn out to be a node failure. So do dead members after an outage.
  *
  * While a majority is reachable, no member is removed for QUORUM_HOLDOFF_MS after quorum was
  * regained. A minority needs no such delay, because it cannot remove a silent member until that
@@ -686,8 +783,10 @@ cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 	if (majority_is_reachable(sm) &&
 	    (sm->link_unstable || quorum_regained_within(sm, QUORUM_HOLDOFF_MS)))
 		return 0;
-	if (any_failure_is_older_than(sm, dead, heartbeat_ms))
+	if (any_failure_is_older_than(sm, dead, outage_may_be_ending(sm) ? link_ms : heartbeat_ms))
 		remove |= dead;
+	else if (dead)
+		remove |= dead & unanimously_dead_members(sm);
 	if (any_failure_is_older_than(sm, detect->evict, link_ms))
 		remove |= detect->evict;
 	return remove;

@@ -47,6 +47,13 @@ void cman_detect_mark_disconnected(struct cman_sm *sm, cman_set nodes);
 /* Extend the peers' timeouts after this node was paused for @late_ms. */
 void cman_detect_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
+/*
+ * On a member, act on timeouts and reports without waiting for the next tick. Return true if the
+ * other members need a HELLO now.
+ */
+bool cman_detect_between_ticks(struct cman_sm *sm);
+/* Return when cman_detect_between_ticks() should run next, or 0 if the next tick is soon enough. */
+u64 cman_detect_next_deadline(const struct cman_sm *sm);
 /* Restart the heartbeat timeout of every member of the new view. */
 void cman_detect_view_changed(struct cman_sm *sm);
 /*

@@ -233,6 +233,12 @@ static enum cman_drop sm_try_become_member(struct cman_sm *sm, const struct cman
 	return CMAN_DROP_NONE;
 }
 
+static void sm_detect_between_ticks(struct cman_sm *sm)
+{
+	if (is_active_member(sm) && cman_detect_between_ticks(sm))
+		sm->hello_due = true;
+}
+
 static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 				    const struct cman_msg *msg)
 {
@@ -253,6 +259,8 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 	} else {
 		cman_leave_if_other_cluster_wins(sm, msg);
 	}
+	if (from->member && (msg->unreachable & sm->members))
+		sm_detect_between_ticks(sm);
 	return CMAN_DROP_NONE;
 }
 
@@ -470,6 +478,7 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 	sm_extend_timeouts_after_pause(sm, late_ms);
 	cman_detect_tick(sm);
 	if (sm->role == CMAN_ROLE_MEMBER) {
+		sm->out->deadline_ms = cman_detect_next_deadline(sm);
 		cman_admit_require_new_challenge(sm, cman_recover_tick(sm));
 		cman_admit_tick(sm);
 		cman_consensus_tick(sm);
@@ -531,6 +540,10 @@ static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 		break;
 	case CMAN_EV_REMOVAL_NOTICE:
 		sm->out->drop = sm_recv_removal_notice(sm, &event->notice);
+		break;
+	case CMAN_EV_DEADLINE:
+		sm_detect_between_ticks(sm);
+		sm->out->deadline_ms = cman_detect_next_deadline(sm);
 		break;
 	}
 }
@@ -638,12 +651,14 @@ void cman_sm_step(struct cman_sm *sm, const struct cman_event *event, struct cma
 	actions->overflow = false;
 	actions->drop = CMAN_DROP_NONE;
 	actions->result = 0;
+	actions->deadline_ms = 0;
 	sm->out = actions;
 	sm->now = event->now_ms;
 	sm->random = event->random;
 	sm->busy = event->busy;
 	sm->more_events = event->more_events;
 	sm->link_unstable = event->link_unstable;
+	sm->hello_due = event->type == CMAN_EV_TICK;
 	if (sm->role == CMAN_ROLE_ENDED) {
 		if (event->type == CMAN_EV_SUBMIT || event->type == CMAN_EV_RECONFIG)
 			actions->result = -ENOTCONN;
@@ -654,8 +669,10 @@ void cman_sm_step(struct cman_sm *sm, const struct cman_event *event, struct cma
 	sm_handle_event(sm, event);
 	cman_join_abort_if_bound_as_witness(sm);
 	sm_propose_and_decide(sm, slot);
-	if (event->type == CMAN_EV_TICK && !sm->leave.lingering &&
-	    sm->role != CMAN_ROLE_ENDED)
+	/* The view that removes a dead member waits for our progress report (safety.rst, P3). */
+	if (sm->detect.dead && sm->paxos.slot != slot)
+		sm->hello_due = true;
+	if (sm->hello_due && !sm->leave.lingering && sm->role != CMAN_ROLE_ENDED)
 		sm_send_hello(sm);
 }
 

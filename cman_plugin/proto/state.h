@@ -86,6 +86,8 @@ struct cman_detect {
 	cman_set duplicates;	/* nodes with two live incarnations */
 	cman_set dead;		/* members that most other members cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
+	u64 resumed_ms;		/* when a member's heartbeats last resumed after a long gap */
+	u64 tick_ms;		/* when the local heartbeat timer last ran */
 	u64 starved_ms;		/* when the local heartbeat timer last ran late */
 	/* When quorum was last regained. Updated whenever a member in @missed returns. */
 	u64 regained_ms;
@@ -304,6 +306,7 @@ struct cman_sm {
 	bool busy;
 	bool more_events;
 	bool link_unstable;
+	bool hello_due;		/* the event ends with a HELLO */
 	struct cman_actions *out;
 
 	enum cman_role role;

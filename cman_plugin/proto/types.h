@@ -4,8 +4,8 @@
  * the configuration, the input events and the output actions.
  *
  * The protocol does not allocate memory, take locks, read a clock, generate random numbers or do
- * I/O. The only timer is the CMAN_EV_TICK that the caller sends every heartbeat_ms. The caller
- * passes in one event at a time, under its own lock, and performs the resulting actions:
+ * I/O. The only timer that it needs is the CMAN_EV_TICK that the caller sends every heartbeat_ms.
+ * The caller passes in one event at a time, under its own lock, and performs the resulting actions:
  *
  *  - SEND: immediately after unlocking, in any order. Packets may be lost.
  *  - VIEW, DELIVER, QUORATE, FENCE, QUERY_ADMIT, SUSPECT, EVICTED, LEFT, JOIN_REFUSED and
@@ -123,6 +123,7 @@ enum cman_event_type {
 	CMAN_EV_RECONFIG,
 	CMAN_EV_STORED,
 	CMAN_EV_REMOVAL_NOTICE,
+	CMAN_EV_DEADLINE,
 };
 
 /*
@@ -446,6 +447,8 @@ enum cman_drop {
  *	(retry later), -ENOLINK (too few nodes present) or -EHOSTDOWN (no node can be added while
  *	another is outdated). With force also -EISCONN (a majority is present), -EADDRINUSE (an
  *	excluded node is alive) or -EIDRM (this node was removed).
+ * @deadline_ms: if nonzero, a member times out at this time, before the next tick. A caller that
+ *	sends CMAN_EV_DEADLINE then has the member removed sooner.
  * @list: the actions, in order
  * @nr_views: entries used in @views
  * @used: bytes used in @arena
@@ -457,6 +460,7 @@ struct cman_actions {
 	bool overflow;
 	enum cman_drop drop;
 	int result;
+	u64 deadline_ms;
 	struct cman_action list[CMAN_ACTIONS_MAX];
 	u32 nr_views;
 	u32 used;

@@ -22,6 +22,72 @@ static void dead_node_is_removed_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[2]).quorate);
 }
 
+/* Send CMAN_EV_DEADLINE to the running nodes, @ms after the last tick. */
+static void run_deadline(struct sm_world *w, u32 ms)
+{
+	struct cman_event event = { .type = CMAN_EV_DEADLINE };
+	u32 n;
+
+	w->now += ms;
+	for (n = 0; n < SM_NODES; n++) {
+		if (!w->nodes[n].off)
+			sm_send_event(w, n, &event);
+		sm_flush_packets(w);
+	}
+}
+
+static void node_is_removed_at_its_deadline_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
+
+	sm_crash_node(w, 0, w->config.dead_threshold);
+	/* The last heartbeat is due now, and may be slightly late. */
+	run_deadline(w, 10);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 7);
+	KUNIT_EXPECT_EQ(test, w->actions.deadline_ms, w->now + 1);
+	run_deadline(w, 1);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 6);
+}
+
+/* Node 5 is heard by node 4 only. That is enough to be dead, but not to be removed at once. */
+static void disputed_death_waits_one_interval_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 5, false);
+
+	w->cut[4] = 7;
+	sm_run_ticks(w, w->config.dead_threshold);
+	run_deadline(w, 50);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 31);
+	sm_run_ticks(w, 1);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 15);
+}
+
+static void recurring_pause_gets_another_interval_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
+
+	sm_crash_node(w, 2, 6);
+	w->nodes[2].off = false;
+	sm_run_ticks(w, 20);
+	sm_crash_node(w, 2, w->config.dead_threshold);
+	run_deadline(w, 50);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
+	sm_run_ticks(w, 1);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
+}
+
+/* A node that is a majority by itself needs no reports, so only its tick can reveal its pause. */
+static void deadline_after_pause_removes_no_node_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create(test, 3, false);
+
+	w->config.nodes.node[0].votes = 3;
+	sm_start_nodes(w, 3, 100);
+	sm_run_ticks(w, 80);
+	run_deadline(w, 2000);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
+}
+
 static void removal_needs_majority_test(struct kunit *test)
 {
 	struct sm_world *w;
@@ -385,6 +451,10 @@ static void restart_ends_grace_period_test(struct kunit *test)
 
 static struct kunit_case cman_detect_cases[] = {
 	KUNIT_CASE(dead_node_is_removed_test),
+	KUNIT_CASE(node_is_removed_at_its_deadline_test),
+	KUNIT_CASE(disputed_death_waits_one_interval_test),
+	KUNIT_CASE(recurring_pause_gets_another_interval_test),
+	KUNIT_CASE(deadline_after_pause_removes_no_node_test),
 	KUNIT_CASE(removal_needs_majority_test),
 	KUNIT_CASE(member_that_forms_other_cluster_is_removed_test),
 	KUNIT_CASE(paused_node_does_not_suspect_peers_test),

@@ -94,6 +94,10 @@ void sim_disable_random_faults(struct sim *sim)
 /* Some seeds run a special scenario, which overrides the random configuration. */
 static void choose_scenario(struct sim *sim)
 {
+	if (sim->detection) {
+		sim_detection_setup(sim);
+		return;
+	}
 	if (sim->lost_witness) {
 		sim_lost_witness_setup(sim);
 		return;
@@ -151,7 +155,8 @@ void sim_setup(struct sim *sim)
 	heal_at = 15000 + sim_random_below(sim, 25000);
 	if (!sim->heal_at)
 		sim->heal_at = heal_at;
-	sim_schedule_event(sim, SIM_CHAOS, sim_random_below(sim, 6000));
+	if (!sim->detection)
+		sim_schedule_event(sim, SIM_CHAOS, sim_random_below(sim, 6000));
 	sim_schedule_event(sim, SIM_HEAL, sim->heal_at);
 }
 

@@ -87,6 +87,9 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 	case SIM_TICK:
 		sim_tick(sim, event);
 		break;
+	case SIM_DEADLINE:
+		sim_deadline(sim, inc);
+		break;
 	case SIM_PACKET:
 		sim_receive(sim, event);
 		break;
@@ -147,6 +150,12 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 	case SIM_LOST_WITNESS:
 		sim_lost_witness_step(sim);
 		break;
+	case SIM_DETECTION:
+		sim_detection_inject_fault(sim);
+		break;
+	case SIM_CHECK_REMOVAL:
+		sim_detection_check_removal(sim, event->a, event->b);
+		break;
 	case SIM_CHECK_PROGRESS:
 		break;
 	}
@@ -187,6 +196,12 @@ static void require_coverage(const struct sim *sim)
 	model_require_coverage("group recovery completed");
 	model_require_coverage("view");
 	model_require_coverage("fence");
+	if (sim->detection) {
+		model_require_coverage("outage of about the failure timeout");
+		model_require_coverage("pause just within the failure timeout");
+		model_require_coverage("removal at the failure timeout");
+		return;
+	}
 	if (sim->lost_witness) {
 		model_require_coverage("resumed without the witness");
 		model_require_coverage("witness with an abandoned view");
@@ -285,6 +300,8 @@ int main(int argc, char **argv)
 		{ "witness", "make one node a witness", &simulation.witness, NULL },
 		{ "lost-witness", "cut off a witness that knows more than the survivors",
 		  &simulation.lost_witness, NULL },
+		{ "detection", "inject one fault, and check when its victims are removed",
+		  &simulation.detection, NULL },
 		{ "nodes", "use this number of nodes", NULL, &simulation.force_nodes },
 		{ }
 	};

@@ -290,6 +290,8 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 	broken = cman_check_invariants(inc->sm);
 	if (broken)
 		model_fail("incarnation %u: %s", inc->id, broken);
+	if (actions->deadline_ms && !sim->daemon)
+		sim_schedule_event(sim, SIM_DEADLINE, actions->deadline_ms)->inc = inc->id;
 	for (i = 0; i < actions->nr; i++) {
 		const struct cman_action *action = &actions->list[i];
 
@@ -327,7 +329,7 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 	}
 	/* Sometimes crash a coordinator right after it has sent a proposal. */
 	if (proposes && !sim->healed && !sim->scripted && !sim->fault_free && !sim->power_cuts &&
-	    !sim->lost_witness && sim_chance(sim, 4)) {
+	    !sim->lost_witness && !sim->detection && sim_chance(sim, 4)) {
 		u32 node = inc->node;
 
 		sim_crash(sim, node);
@@ -361,6 +363,17 @@ void sim_tick(struct sim *sim, const struct sim_event *event)
 	sim_feed_event(sim, inc, &in);
 	if (inc->up && inc->stalled_until <= sim->now)
 		sim_core_poll(sim, inc);
+}
+
+/* After a pause, this timer may run before or after the tick. */
+void sim_deadline(struct sim *sim, struct sim_inc *inc)
+{
+	struct cman_event in = { .type = CMAN_EV_DEADLINE };
+
+	if (inc->paused_until > sim->now)
+		sim_schedule_event(sim, SIM_DEADLINE, inc->paused_until)->inc = inc->id;
+	else
+		sim_feed_event(sim, inc, &in);
 }
 
 /* End the incarnation. The node rejoins without a reboot once its writes have completed. */

@@ -34,6 +34,7 @@ enum { SIM_LOCK, SIM_FS, SIM_GROUPS };
 
 enum sim_type {
 	SIM_TICK,
+	SIM_DEADLINE,
 	SIM_PACKET,
 	SIM_WORK,		/* run a node's queued cman actions */
 	SIM_ADMIT,		/* the core replies to an admission query */
@@ -55,6 +56,8 @@ enum sim_type {
 	SIM_STORE,		/* a nodelist reaches the node's disk */
 	SIM_POWER_CUT,		/* see power_cut.c */
 	SIM_LOST_WITNESS,	/* see lost_witness.c */
+	SIM_DETECTION,		/* see detection.c */
+	SIM_CHECK_REMOVAL,
 };
 
 struct sim_event {
@@ -237,6 +240,7 @@ struct sim {
 	bool power_cuts;	/* --power-cuts; implies @reconfig */
 	bool witness;		/* --witness */
 	bool lost_witness;	/* --lost-witness; implies @reconfig */
+	bool detection;		/* --detection */
 	u64 witnesses;		/* the machines that start as witnesses */
 	u64 unmounted;		/* the machines that start without listeners */
 	u64 slow_disks;		/* machines that take seconds to store a nodelist */
@@ -324,6 +328,7 @@ void sim_submit_consumer_msg(struct sim *sim, struct sim_inc *inc);
 struct sim_inc *sim_current_incarnation(struct sim *sim, u32 node);
 void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *event);
 void sim_tick(struct sim *sim, const struct sim_event *event);
+void sim_deadline(struct sim *sim, struct sim_inc *inc);
 void sim_run_queued_actions(struct sim *sim, struct sim_inc *inc);
 
 /* daemon.c */
@@ -416,6 +421,11 @@ bool sim_may_form_cluster(const struct sim *sim, const struct sim_inc *inc);
 bool sim_is_switch_restart_seed(const struct sim *sim);
 void sim_switch_restart_setup(struct sim *sim);
 void sim_switch_set_ports(struct sim *sim, u64 ports);
+
+/* detection.c */
+void sim_detection_setup(struct sim *sim);
+void sim_detection_inject_fault(struct sim *sim);
+void sim_detection_check_removal(struct sim *sim, u64 victims, bool removed);
 
 /* lost_witness.c */
 void sim_lost_witness_setup(struct sim *sim);

@@ -11,7 +11,8 @@ OPTIONS = {'plain': [], 'daemon': ['--daemon'], 'reconfig': ['--reconfig'],
            'timeouts': ['--even-splits', '--reconfig', '--links', '--timeouts'],
            'witness': ['--witness'], 'power-cuts': ['--power-cuts', '--even-splits'],
            'power-cuts-witness': ['--power-cuts', '--witness'], 'lost-witness': ['--lost-witness'],
-           'reconfig-witness': ['--even-splits', '--reconfig', '--witness']}
+           'reconfig-witness': ['--even-splits', '--reconfig', '--witness'],
+           'detection': ['--detection']}
 
 # The first seed and the number of seeds. Each range triggers all required coverage events. The
 # mutation tests in tests/mutants rely on these ranges to detect their mutants.
@@ -19,7 +20,7 @@ FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
                'daemon-reconfig': (1, 30), 'even-splits': (1, 250),
                'even-splits-reconfig': (421, 80), 'timeouts': (421, 80),
                'witness': (1, 250), 'power-cuts': (1, 400), 'power-cuts-witness': (1, 300),
-               'lost-witness': (1, 200), 'reconfig-witness': (421, 80)}
+               'lost-witness': (1, 200), 'reconfig-witness': (421, 80), 'detection': (1, 200)}
 
 # Seeds that once exposed a real bug, or that are needed to detect a mutant.
 REGRESSION_SEEDS = {
@@ -35,7 +36,7 @@ REGRESSION_SEEDS = {
 SEEDS_PER_SECOND = {'plain': 32, 'daemon': 26, 'reconfig': 14, 'daemon-reconfig': 16,
                     'even-splits': 32, 'even-splits-reconfig': 14, 'timeouts': 14,
                     'witness': 32, 'power-cuts': 80, 'power-cuts-witness': 100,
-                    'lost-witness': 50, 'reconfig-witness': 14}
+                    'lost-witness': 50, 'reconfig-witness': 14, 'detection': 80}
 
 
 @pytest.fixture
