@@ -43,11 +43,18 @@ struct chain {
 	char path[PATH_MAX];
 };
 
+/* The absolute paths that the definitions of all other guests mention. */
+struct other_paths {
+	char *text;
+	const char **sorted;	/* point into @text */
+	size_t nr;
+};
+
 /* A breadth-first search for a newer overlay of a disk. */
 struct search {
 	const char *path;	/* the disk's image */
 	struct stat image;
-	const char *others;	/* the definitions of all other guests */
+	const struct other_paths *others;
 	/* st_dev of the filesystem to search recursively, or 0 to search only one directory */
 	dev_t dev;
 	unsigned int budget;	/* remaining directory entries to examine */
@@ -253,12 +260,41 @@ static bool is_overlay_of(const char *path, const struct stat *image)
 	return false;
 }
 
-static bool path_is_in_guest_definitions(const char *definitions, const char *path)
+static int compare_paths(const void *a, const void *b)
 {
-	char attribute[PATH_MAX + 2];
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
 
-	snprintf(attribute, sizeof(attribute), "\"%s\"", path);
-	return strstr(definitions, attribute);
+/* Without memory, the result is empty, and a search examines the other guests' disks too. */
+static struct other_paths other_paths_read(const struct shared_mounts *shared, const char *name)
+{
+	struct other_paths paths = { .text = store_read_other_guests(shared, name) };
+	size_t room = 1;
+
+	for (const char *at = paths.text; at && (at = strstr(at, "\"/")); at++)
+		room++;
+	paths.sorted = calloc(room, sizeof(*paths.sorted));
+	if (!paths.text || !paths.sorted)
+		return paths;
+	for (char *at = paths.text, *end; (at = strstr(at, "\"/")) && (end = strchr(++at, '"'));
+	     at = end + 1) {
+		*end = '\0';
+		paths.sorted[paths.nr++] = at;
+	}
+	qsort(paths.sorted, paths.nr, sizeof(*paths.sorted), compare_paths);
+	return paths;
+}
+
+static void other_paths_free(struct other_paths *paths)
+{
+	free(paths->sorted);
+	free(paths->text);
+}
+
+static bool other_paths_contain(const struct other_paths *paths, const char *path)
+{
+	return paths->nr &&
+	       bsearch(&path, paths->sorted, paths->nr, sizeof(*paths->sorted), compare_paths);
 }
 
 static bool check_dirent_for_overlay(struct search *search, const char *path, char *error)
@@ -266,7 +302,7 @@ static bool check_dirent_for_overlay(struct search *search, const char *path, ch
 	struct stat status;
 
 	/* Skip other guests' disks: stat() would make their hosts give up GFS2 locks. */
-	if (path_is_in_guest_definitions(search->others, path))
+	if (other_paths_contain(search->others, path))
 		return true;
 	search->budget--;
 	/* Follow symlinks only in the disk's own directory. */
@@ -324,7 +360,8 @@ static bool check_fs_for_overlays(struct search search, const struct filesystem 
 }
 
 static bool check_no_newer_overlay(const struct shared_mounts *shared, const char *path,
-				   const struct stat *image, const char *others, char *error)
+				   const struct stat *image, const struct other_paths *others,
+				   char *error)
 {
 	struct search search = {
 		.path = path, .image = *image, .others = others, .budget = UINT_MAX,
@@ -342,7 +379,7 @@ static bool check_no_newer_overlay(const struct shared_mounts *shared, const cha
 }
 
 static bool disk_check_not_stale(const struct shared_mounts *shared, xmlNode *disk,
-				 const char *others, char *error)
+				 const struct other_paths *others, char *error)
 {
 	struct chain top = { 0 }, backing;
 	struct stat image;
@@ -364,7 +401,7 @@ bool images_check_before_boot(const struct shared_mounts *shared, const char *na
 	bool all_current = true;
 	const char *root;
 	xmlNode *disk;
-	char *others;
+	struct other_paths others;
 	xmlDoc *doc;
 
 	/* Require shared storage: on another host, the same local path may be a different disk. */
@@ -373,10 +410,10 @@ bool images_check_before_boot(const struct shared_mounts *shared, const char *na
 	    !images_check_on_gfs2(shared, xml, error))
 		return false;
 	doc = xml_parse(xml);
-	others = store_read_other_guests(shared, name);
+	others = other_paths_read(shared, name);
 	for (int i = 0; all_current && (disk = xml_find_node(doc, WRITABLE_DISKS, i)); i++)
-		all_current = disk_check_not_stale(shared, disk, others ?: "", error);
-	free(others);
+		all_current = disk_check_not_stale(shared, disk, &others, error);
+	other_paths_free(&others);
 	xmlFreeDoc(doc);
 	return all_current;
 }
@@ -389,7 +426,8 @@ bool images_check_before_boot(const struct shared_mounts *shared, const char *na
 static bool image_was_replaced(const struct shared_mounts *shared, const char *name, xmlNode *disk,
 			       uint32_t host)
 {
-	char ignored[TEXT_SIZE], *others;
+	struct other_paths others;
+	char ignored[TEXT_SIZE];
 	enum image_lock lock;
 	struct chain top;
 	bool looks_current;
@@ -407,9 +445,9 @@ static bool image_was_replaced(const struct shared_mounts *shared, const char *n
 	}
 	log_text(LOG_WARNING, "%s: node %u was no longer writing to %s when it failed", name, host,
 		 top.path);
-	others = store_read_other_guests(shared, name);
-	looks_current = disk_check_not_stale(shared, disk, others ?: "", ignored);
-	free(others);
+	others = other_paths_read(shared, name);
+	looks_current = disk_check_not_stale(shared, disk, &others, ignored);
+	other_paths_free(&others);
 	return looks_current;
 }
 

@@ -1133,6 +1133,24 @@ static void guest_sharing_a_writable_image_is_refused(void **state)
 	assert_false(disk_conflict_is_reported(DISK("more", "vda") MARKED("base", "<readonly/>")));
 }
 
+static void overlay_search_skips_the_disks_of_other_guests(void **state)
+{
+	char root[PATH_MAX];
+
+	define_and_save_guest();
+	int other = creat("vcs-guests/other.xml", 0600);
+
+	/* The disk's directory and the root of the filesystem are two names for one directory. */
+	dprintf(other, "<a file=\"/proc/self/cwd/overlay\"/><a file=\"%s/overlay\"/>",
+		getcwd(root, sizeof(root)));
+	close(other);
+	write_qcow2_image("base", "", 2);
+	write_qcow2_image("overlay", "base", 3);
+	assert_string_equal(run_job(JOB_START)->error, "");
+	write_qcow2_image("over", "base", 3);
+	assert_non_null(strstr(run_job(JOB_START)->error, "over is a newer overlay"));
+}
+
 /* libvirt's test driver also runs a domain "test", which has no disk on GFS2. */
 static void unmanaged_guest_on_gfs2_is_reported(void **state)
 {
@@ -1375,6 +1393,7 @@ int main(void)
 		TEST(migration_check_detects_unmigratable_guest),
 		TEST(migration_check_is_repeated_if_libvirt_loses_the_result),
 		TEST(guest_sharing_a_writable_image_is_refused),
+		TEST(overlay_search_skips_the_disks_of_other_guests),
 		TEST(unmanaged_guest_on_gfs2_is_reported),
 		TEST(guest_of_0_5_0_starts_and_only_its_host_converts_the_file),
 		TEST(uefi_guest_of_0_5_0_keeps_its_variables_on_its_last_host),
