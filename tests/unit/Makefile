@@ -138,6 +138,13 @@ $(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
 	@mkdir -p $(@D)
 	$(call run,CC,$(compile) $(test_flags))
 
+# scale_test.c counts the basic blocks that these files execute.
+counted := $(patsubst %,$(unit)/counted/vcs-guestd/%.o,guest_list node reconcile)
+$(unit)/guestd/scale_test: $(counted)
+$(counted): $(unit)/counted/%.o: $(here)/%.c | $(exported)
+	@mkdir -p $(@D)
+	$(call run,CC,$(compile) $(test_flags) -fsanitize-coverage=trace-pc)
+
 $(unit)/pathd/nodes_test: mocked += vcs_client_open vcs_client_close vcs_client_begin \
 	vcs_client_put_string vcs_client_dump vcs_client_call
 $(unit)/pathd/nvme_test: mocked += ioctl
@@ -148,4 +155,4 @@ $(unit)/watchdogd/daemon_test: mocked += access open close write ioctl readlink 
 	mkdir reboot nanosleep file_read_line file_write_synced file_sync log_text \
 	reserve_device_wait
 
--include $(unit_objects:.o=.d) $(sanitized:.o=.d)
+-include $(unit_objects:.o=.d) $(sanitized:.o=.d) $(counted:.o=.d)

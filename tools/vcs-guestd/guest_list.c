@@ -13,14 +13,57 @@ bool guest_name_is_valid(const char *name)
 	return i && i < NAME_SIZE && *name != '.';
 }
 
-struct guest *guest_lookup(const struct guest_list *list, const char *name)
+/* Returns the position in @list->by_name that @name has, or would have. */
+static uint32_t name_position(const struct guest_list *list, const char *name)
+{
+	uint32_t low = 0, high = list->nr_names;
+
+	while (low < high) {
+		uint32_t middle = (low + high) / 2;
+
+		if (strcmp(list->guests[list->by_name[middle]].name, name) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+static void index_add(struct guest_list *list, const struct guest *guest)
+{
+	uint32_t position = name_position(list, guest->name);
+	uint16_t *at = &list->by_name[position];
+
+	memmove(at + 1, at, (list->nr_names++ - position) * sizeof(*at));
+	*at = guest - list->guests;
+}
+
+static void index_remove(struct guest_list *list, const struct guest *guest)
+{
+	uint32_t position = name_position(list, guest->name);
+	uint16_t *at = &list->by_name[position];
+
+	memmove(at, at + 1, (--list->nr_names - position) * sizeof(*at));
+}
+
+void guest_list_index_names(struct guest_list *list)
 {
 	const struct guest *guest;
 
+	list->nr_names = 0;
 	for_each_guest(guest, list)
-		if (!strcmp(guest->name, name))
-			return (struct guest *)guest;
-	return NULL;
+		index_add(list, guest);
+}
+
+struct guest *guest_lookup(const struct guest_list *list, const char *name)
+{
+	uint32_t position = name_position(list, name);
+
+	if (position == list->nr_names)
+		return NULL;
+	const struct guest *guest = &list->guests[list->by_name[position]];
+
+	return strcmp(guest->name, name) ? NULL : (struct guest *)guest;
 }
 
 struct host *host_lookup(const struct guest_list *list, uint32_t nodeid)
@@ -103,7 +146,8 @@ static void guest_clear_host_references(struct guest *guest, uint32_t nodeid, ui
 
 static bool apply_guest_discovered(struct guest_list *list, const struct guest_msg *msg)
 {
-	struct guest *guest = list->guests;
+	bool has_gap = list->nr_names < list->nr_guests;
+	struct guest *guest = list->guests + (has_gap ? 0 : list->nr_guests);
 	const struct host *host;
 
 	/*
@@ -127,6 +171,7 @@ static bool apply_guest_discovered(struct guest_list *list, const struct guest_m
 	};
 	strcpy(guest->name, msg->guest.name);
 	strcpy(guest->uuid, msg->guest.uuid);
+	index_add(list, guest);
 	/*
 	 * The guest may already be running, so each host must report whether it is running the
 	 * guest.
@@ -265,6 +310,7 @@ static void apply_domain_state_msg(struct guest_list *list, struct guest *guest,
 				msg->time);
 		break;
 	case GMSG_ERASED:
+		index_remove(list, guest);
 		memset(guest, 0, sizeof(*guest));
 		list->removals++;
 		break;
@@ -351,37 +397,31 @@ void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 
 /* Scheduling. Stopped guests also get a host, on which they can be edited and started. */
 
-static void deduct_host_memory(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
-			       uint32_t mib)
+static void deduct_host_memory(struct guest_list *list, uint32_t nodeid, int64_t mib)
 {
 	const struct host *host = host_lookup(list, nodeid);
 
 	if (host)
-		free_mib[host - list->hosts] -= mib;
+		list->free_mib[host - list->hosts] -= mib;
 }
 
-void hosts_get_free_mib(const struct guest_list *list, int64_t *free_mib)
+/* Deducts the memory that @guest occupies if @sign is 1, and gives it back if @sign is -1. */
+static void account_guest_memory(struct guest_list *list, const struct guest *guest, int64_t sign)
 {
-	const struct guest *guest;
-	int i;
-
-	for (i = 0; i < HOSTS_MAX; i++)
-		free_mib[i] = list->hosts[i].capacity_mib;
-	for_each_guest(guest, list) {
-		if (guest->reserved)
-			deduct_host_memory(list, free_mib, guest->host, guest->memory_mib);
-		if (guest->peer)
-			deduct_host_memory(list, free_mib, guest->peer, guest->memory_mib);
-	}
+	if (guest->reserved)
+		deduct_host_memory(list, guest->host, sign * guest->memory_mib);
+	if (guest->peer)
+		deduct_host_memory(list, guest->peer, sign * guest->memory_mib);
 }
 
 /*
  * Picks a host for @guest. The first choice is guest.prefer, the second is the guest's current or
  * previous host, and the third is the host with the most free memory.
  */
-static uint32_t pick_best_host(const struct guest_list *list, const int64_t *free_mib,
-			       const struct guest *guest, uint64_t excluded, int64_t need_mib)
+static uint32_t pick_best_host(const struct guest_list *list, const struct guest *guest,
+			       uint64_t excluded, int64_t need_mib)
 {
+	const int64_t *free_mib = list->free_mib;
 	uint32_t last = guest->host ?: guest->reason == MOVE_DISCOVERED ? guest->from : 0;
 	int i, best = -1;
 
@@ -403,10 +443,7 @@ static uint32_t pick_best_host(const struct guest_list *list, const int64_t *fre
 uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
 			 uint64_t excluded)
 {
-	int64_t free_mib[HOSTS_MAX];
-
-	hosts_get_free_mib(list, free_mib);
-	return pick_best_host(list, free_mib, guest, excluded, guest->memory_mib);
+	return pick_best_host(list, guest, excluded, guest->memory_mib);
 }
 
 static bool guest_is_known_inactive(const struct guest *guest)
@@ -437,30 +474,42 @@ static void guest_assign_host(struct guest_list *list, struct guest *guest, uint
 	guest_set_state(guest, host, host ? GUEST_ASSIGNED : GUEST_UNASSIGNED, time);
 }
 
-static void schedule_runnable_guest(struct guest_list *list, int64_t *free_mib, struct guest *guest,
-				    uint64_t time)
+static bool guest_needs_placement(const struct guest *guest)
+{
+	return !guest->reserved && guest_is_known_inactive(guest) && guest_should_run(guest);
+}
+
+static void drop_unusable_reservation(const struct guest_list *list, struct guest *guest)
+{
+	if (guest_is_known_inactive(guest) &&
+	    (!guest_should_run(guest) || guest_move_reason(list, guest) != MOVE_NO_MEMORY))
+		guest->reserved = false;
+}
+
+static void schedule_runnable_guest(struct guest_list *list, struct guest *guest, uint64_t time)
 {
 	uint32_t host;
 
-	if (guest->reserved || !guest_is_known_inactive(guest) || !guest_should_run(guest))
+	if (!guest_needs_placement(guest))
 		return;
-	host = pick_best_host(list, free_mib, guest, guest->failed_on, guest->memory_mib);
+	host = guest_pick_host(list, guest, guest->failed_on);
 	if (!host)
 		return;
 	guest_assign_host(list, guest, host, time);
 	guest->reserved = true;
-	deduct_host_memory(list, free_mib, host, guest->memory_mib);
+	deduct_host_memory(list, host, guest->memory_mib);
 }
 
-static void assign_host_to_inactive_guest(struct guest_list *list, int64_t *free_mib,
-					  struct guest *guest, uint64_t time)
+static void assign_host_if_inactive(struct guest_list *list, struct guest *guest, uint64_t time)
 {
+	if (!guest_is_known_inactive(guest))
+		return;
 	enum move_reason reason = guest_move_reason(list, guest);
-	uint32_t host;
 
 	if (guest->host && reason == MOVE_NO_MEMORY)
 		return;
-	host = pick_best_host(list, free_mib, guest, guest->failed_on, INT64_MIN);
+	uint32_t host = pick_best_host(list, guest, guest->failed_on, INT64_MIN);
+
 	/* A guest in GUEST_STOPPED moves to another host only if its current host is draining. */
 	if (guest->state != GUEST_STOPPED || (host && reason == MOVE_DRAINED))
 		guest_assign_host(list, guest, host, time);
@@ -468,23 +517,73 @@ static void assign_host_to_inactive_guest(struct guest_list *list, int64_t *free
 
 void schedule_guests(struct guest_list *list, uint64_t time)
 {
-	int64_t free_mib[HOSTS_MAX];
 	struct guest *guest;
 
-	for_each_guest(guest, list)
-		if (guest_is_known_inactive(guest) &&
-		    (!guest_should_run(guest) || guest_move_reason(list, guest) != MOVE_NO_MEMORY))
-			guest->reserved = false;
-	hosts_get_free_mib(list, free_mib);
+	for (int i = 0; i < HOSTS_MAX; i++)
+		list->free_mib[i] = list->hosts[i].capacity_mib;
+	for_each_guest(guest, list) {
+		drop_unusable_reservation(list, guest);
+		account_guest_memory(list, guest, 1);
+	}
 	/* Schedule guests that have a preferred host first, before other guests fill that host. */
 	for_each_guest(guest, list)
 		if (guest->prefer)
-			schedule_runnable_guest(list, free_mib, guest, time);
+			schedule_runnable_guest(list, guest, time);
 	for_each_guest(guest, list)
-		schedule_runnable_guest(list, free_mib, guest, time);
-	for_each_guest(guest, list)
-		if (guest_is_known_inactive(guest))
-			assign_host_to_inactive_guest(list, free_mib, guest, time);
+		schedule_runnable_guest(list, guest, time);
+	list->nr_unplaced = 0;
+	for_each_guest(guest, list) {
+		assign_host_if_inactive(list, guest, time);
+		list->nr_unplaced += guest_needs_placement(guest);
+	}
+}
+
+/*
+ * A second schedule_guests() would change nothing. So the change of one guest affects another only
+ * if it frees memory while the other is unplaced. In that case, this returns false, and the caller
+ * must schedule all guests.
+ */
+static bool schedule_changed_guest(struct guest_list *list, const struct guest *before,
+				   struct guest *guest, uint64_t time)
+{
+	int64_t old_free_mib[HOSTS_MAX];
+
+	memcpy(old_free_mib, list->free_mib, sizeof(old_free_mib));
+	drop_unusable_reservation(list, guest);
+	account_guest_memory(list, before, -1);
+	account_guest_memory(list, guest, 1);
+	list->nr_unplaced -= guest_needs_placement(before);
+	for (int i = 0; list->nr_unplaced && i < HOSTS_MAX; i++)
+		if (list->free_mib[i] > old_free_mib[i])
+			return false;
+	if (*guest->name) {
+		schedule_runnable_guest(list, guest, time);
+		assign_host_if_inactive(list, guest, time);
+		list->nr_unplaced += guest_needs_placement(guest);
+	}
+	return true;
+}
+
+bool guest_list_apply_and_schedule(struct guest_list *list, uint32_t nodeid,
+				   const struct guest_msg *msg, struct slots *visited)
+{
+	bool names_guest = msg->kind != GMSG_HOST_STATUS;
+	struct guest *guest = names_guest ? guest_lookup(list, msg->guest.name) : NULL;
+	const struct guest before = guest ? *guest : (struct guest){};
+
+	*visited = (struct slots){};
+	if (!guest_list_apply_msg(list, nodeid, msg))
+		return false;
+	if (msg->kind == GMSG_DISCOVERED)
+		guest = guest_lookup(list, msg->guest.name);
+	if (guest && schedule_changed_guest(list, &before, guest, msg->time)) {
+		visited->first = guest - list->guests;
+		visited->end = visited->first + 1;
+	} else {
+		schedule_guests(list, msg->time);
+		visited->end = list->nr_guests;
+	}
+	return true;
 }
 
 /* Group recovery */
@@ -568,6 +667,7 @@ void recovery_finish(struct recovery *rec, struct guest_list *list)
 {
 	size_t i;
 
+	guest_list_index_names(list);
 	/* Process departures first, because a node may rejoin within the same recovery. */
 	for (i = 0; i < rec->failed.nr; i++)
 		guest_list_remove_host(list, rec->failed.ids[i], MOVE_HOST_FAILED, rec->time);

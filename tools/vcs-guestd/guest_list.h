@@ -102,6 +102,17 @@ struct guest_list {
 	uint32_t nr_guests;		/* high-water mark of the used slots in @guests */
 	struct host hosts[HOSTS_MAX];
 	struct guest guests[GUESTS_MAX];
+
+	/* The remaining fields are derived, so that a message need not visit every guest. */
+	uint32_t nr_names;
+	uint16_t by_name[GUESTS_MAX];	/* the used slots of @guests, sorted by name */
+	int64_t free_mib[HOSTS_MAX];	/* of each slot of @hosts; negative if overcommitted */
+	uint32_t nr_unplaced;		/* guests that could start, but fit on no host */
+};
+
+/* The slots of guest_list.guests from @first up to, but not including, @end. */
+struct slots {
+	uint32_t first, end;
 };
 
 #define for_each_guest(guest, list) \
@@ -171,6 +182,9 @@ struct guest_msg {
 /* Returns true if @name is a valid guest name, which must also be usable as a file name. */
 bool guest_name_is_valid(const char *name);
 
+/* Computes guest_list.by_name, for a list whose guests were not added by messages. */
+void guest_list_index_names(struct guest_list *list);
+
 /* If the guest or host is not in @list, the lookups return NULL and host_bit() returns 0. */
 struct guest *guest_lookup(const struct guest_list *list, const char *name);
 struct host *host_lookup(const struct guest_list *list, uint32_t nodeid);
@@ -189,13 +203,17 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 			    uint64_t time);
 void guest_list_add_host(struct guest_list *list, uint32_t nodeid);
 
-/* Fills @free_mib with the free memory of each host slot, which is negative if overcommitted. */
-void hosts_get_free_mib(const struct guest_list *list, int64_t *free_mib);
 /* Returns the best host outside @excluded that has enough memory for @guest, or 0. */
 uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
 			 uint64_t excluded);
 /* Assigns a host to each guest that is not running. Call after every change to @list. */
 void schedule_guests(struct guest_list *list, uint64_t time);
+/*
+ * Has the effect of guest_list_apply_msg() and schedule_guests(), but usually visits only the guest
+ * that @msg names. Sets @visited to the slots that may have changed.
+ */
+bool guest_list_apply_and_schedule(struct guest_list *list, uint32_t nodeid,
+				   const struct guest_msg *msg, struct slots *visited);
 
 /*
  * In a recovery, the oldest member sends the guest list to the joining members, including restarted

@@ -35,6 +35,16 @@ struct local_guest *node_local_guest(struct node *node, const struct guest *gues
 	return &node->locals[guest - node->list.guests];
 }
 
+static void guest_set_add(uint64_t *set, uint32_t slot)
+{
+	set[slot / 64] |= 1ULL << slot % 64;
+}
+
+static void mark_all_guests_changed(struct node *node)
+{
+	memset(node->changed, 0xff, sizeof(node->changed));
+}
+
 static bool send_msg(struct node *node, uint64_t seq, struct guest_msg *msg)
 {
 	msg->time = node->time;
@@ -114,6 +124,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 	local = node_local_guest(node, guest);
 	/* Invalidate the cached domain state, because libvirt may be about to start QEMU. */
 	local->info_valid = false;
+	guest_set_add(node->changed, local - node->locals);
 	if (kind == GMSG_START) {
 		kind = node->now_ms < local->incoming_ms ? GMSG_CLAIM : GMSG_START;
 		local->incoming_ms = 0;
@@ -208,7 +219,9 @@ static void update_local_guest_state(struct node *node, struct local_guest *loca
 		local->info_valid = false;
 		local->incoming_ms = 0;
 		*status = (struct local_status){ 0 };
-		node->next_scan_ms = 0;
+		/* Finish announcing the last scan's guests, or each few would cost another scan. */
+		if (!*guest->name || !node->is_ready || !node->scan.nr_files)
+			node->next_scan_ms = 0;
 	}
 	if (old->seq != guest->seq) {
 		status->done = 0;
@@ -227,14 +240,13 @@ static void update_local_guest_state(struct node *node, struct local_guest *loca
 		*status = (struct local_status){ .info = status->info, .unsaved = guest->unsaved };
 }
 
-static void update_local_guest_states(struct node *node, bool log_changes)
+static void update_local_guest_states(struct node *node, struct slots slots, bool log_changes)
 {
-	uint32_t i;
-
-	for (i = 0; i < node->list.nr_guests; i++) {
+	for (uint32_t i = slots.first; i < slots.end; i++) {
 		const struct guest *guest = &node->list.guests[i];
 		struct local_guest *local = &node->locals[i];
 
+		guest_set_add(node->changed, i);
 		if (!memcmp(&local->last_seen, guest, sizeof(*guest)))
 			continue;
 		update_local_guest_state(node, local, guest);
@@ -263,7 +275,8 @@ void node_recovery_finish(struct node *node)
 	if (!node->recovery.number)
 		return;
 	recovery_finish(&node->recovery, &node->list);
-	update_local_guest_states(node, node->has_list);
+	update_local_guest_states(node, (struct slots){ .end = node->list.nr_guests },
+				  node->has_list);
 	node->has_list = true;
 	node->is_stopped = false;
 	node->next_scan_ms = 0;
@@ -272,8 +285,8 @@ void node_recovery_finish(struct node *node)
 bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len)
 {
 	struct guest_msg msg;
+	struct slots visited;
 	bool accepted;
-	uint32_t i;
 
 	if (!guest_msg_decode(&msg, data, len))
 		return false;
@@ -282,16 +295,12 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 			node->ops->recovery_done(node, node->recovery.number);
 		return true;
 	}
-	accepted = guest_list_apply_msg(&node->list, nodeid, &msg);
-	schedule_guests(&node->list, msg.time);
-	update_local_guest_states(node, true);
+	accepted = guest_list_apply_and_schedule(&node->list, nodeid, &msg, &visited);
+	update_local_guest_states(node, visited, true);
 	/* The code below applies only to messages that this daemon process sent. */
 	if (nodeid != node->self.nodeid || msg.tag != node->delivered_tag + 1)
 		return true;
 	node->delivered_tag++;
-	for (i = 0; i < node->list.nr_guests; i++)
-		if (node->locals[i].tag == msg.tag)
-			node->locals[i].tag = 0;
 	request_reply_if_accepted(node, msg.tag, accepted);
 	return true;
 }
@@ -328,6 +337,7 @@ static void apply_host_scan(struct node *node, const struct job *job)
 	if (job->scan.storage_failed && !node->scan.storage_failed)
 		for (i = 0; i < node->list.nr_guests; i++)
 			node->locals[i].info_valid = false;
+	mark_all_guests_changed(node);
 	node->scan_running = false;
 	node->has_scanned = true;
 	free(node->scan.files);
@@ -398,23 +408,30 @@ static void broadcast_discovered_guests(struct node *node)
 
 /* Guests */
 
+static void invalidate_domain_info(struct node *node, const struct guest *guest)
+{
+	struct local_guest *local = node_local_guest(node, guest);
+
+	local->info_valid = false;
+	local->status.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
+	local->status.failed &= ~JOB_BIT(JOB_SAVE);
+	/* Stop expecting a migration: an offline migration never starts QEMU. */
+	local->incoming_ms = 0;
+	guest_set_add(node->changed, local - node->locals);
+}
+
 void node_invalidate_domain_info(struct node *node, const char *name)
 {
-	const struct guest *guest;
-	struct local_guest *local;
+	const struct guest *guest = name ? guest_lookup(&node->list, name) : NULL;
 
-	for_each_guest(guest, &node->list) {
-		if (name && strcmp(name, guest->name))
-			continue;
-		local = node_local_guest(node, guest);
-		local->info_valid = false;
-		local->status.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
-		local->status.failed &= ~JOB_BIT(JOB_SAVE);
-		/* Stop expecting a migration: an offline migration never starts QEMU. */
-		local->incoming_ms = 0;
+	if (guest) {
+		invalidate_domain_info(node, guest);
+		return;
 	}
-	if (!name || !guest_lookup(&node->list, name))
-		node->next_scan_ms = 0;
+	if (!name)
+		for_each_guest(guest, &node->list)
+			invalidate_domain_info(node, guest);
+	node->next_scan_ms = 0;
 }
 
 void node_set_qemu_terminated(struct node *node, const char *name, bool terminated)
@@ -488,9 +505,11 @@ void node_apply_job_result(struct node *node, const struct job *job)
 		apply_host_scan(node, job);
 		return;
 	}
+	guest_set_add(node->changed, job->slot);
 	if (job->kind == JOB_MIGRATE) {
 		local->migrating = false;
 		node->migration_end_ms = 0;
+		mark_all_guests_changed(node);
 		status->migration_failed |= host_bit(&node->list, job->target);
 	} else {
 		local->job_running = false;
@@ -523,7 +542,21 @@ static bool step_is_allowed_during_migration(struct step step)
 	return step.job == JOB_QUERY || step.job == JOB_SAVE || step.msg == GMSG_UPDATE;
 }
 
-static void send_msg_or_queue_job(struct node *node, const struct guest *guest, struct step step)
+static bool send_guest_msg(struct node *node, const struct guest *guest, struct step step)
+{
+	struct local_guest *local = node_local_guest(node, guest);
+	struct guest_msg msg = { .kind = step.msg, .number = step.number, .guest = *guest };
+
+	msg.guest.memory_mib = local->status.info.memory_mib ?: guest->memory_mib;
+	msg.guest.unsaved = local->status.unsaved;
+	strcpy(msg.guest.error, local->status.error);
+	if (node->send_blocked || !node_broadcast(node, &msg))
+		return false;
+	local->tag = msg.tag;
+	return true;
+}
+
+static bool queue_guest_job(struct node *node, const struct guest *guest, struct step step)
 {
 	struct local_guest *local = node_local_guest(node, guest);
 	struct job job = {
@@ -531,26 +564,18 @@ static void send_msg_or_queue_job(struct node *node, const struct guest *guest, 
 		.slot = guest - node->list.guests,
 		.storage_failed = node->scan.storage_failed,
 	};
-	struct guest_msg msg = { .kind = step.msg, .number = step.number, .guest = *guest };
 
-	if (local->migrating && !step_is_allowed_during_migration(step))
-		return;
-	if (step.msg) {
-		msg.guest.memory_mib = local->status.info.memory_mib ?: guest->memory_mib;
-		msg.guest.unsaved = local->status.unsaved;
-		strcpy(msg.guest.error, local->status.error);
-		if (node_broadcast(node, &msg))
-			local->tag = msg.tag;
-	} else if (step.job && node_queue_job(node, &job)) {
-		local->info_valid |= step.job == JOB_QUERY;
-		local->status.done |= JOB_BIT(step.job);
-		if (step.job == JOB_MIGRATE) {
-			local->migrating = true;
-			node->migration_end_ms = node->now_ms + MIGRATE_MS;
-		} else {
-			local->job_running = true;
-		}
+	if (!node_queue_job(node, &job))
+		return false;
+	local->info_valid |= step.job == JOB_QUERY;
+	local->status.done |= JOB_BIT(step.job);
+	if (step.job == JOB_MIGRATE) {
+		local->migrating = true;
+		node->migration_end_ms = node->now_ms + MIGRATE_MS;
+	} else {
+		local->job_running = true;
 	}
+	return true;
 }
 
 static void update_guest_timers(struct node *node, const struct guest *guest,
@@ -568,20 +593,70 @@ static void update_guest_timers(struct node *node, const struct guest *guest,
 	local->status.age_ms = node->now_ms - local->seq_ms;
 }
 
-static void run_guest_reconciliation(struct node *node, const struct guest *guest)
+/* Marks the guests whose next step may have changed merely because time has passed. */
+static void tick(struct node *node)
 {
-	struct local_guest *local = node_local_guest(node, guest);
+	node->next_tick_ms = node->now_ms + TICK_MS;
+	for (uint32_t slot = 0; slot < node->list.nr_guests; slot++) {
+		uint64_t recheck_ms = node->locals[slot].recheck_ms;
+		enum guest_state state = node->list.guests[slot].state;
 
-	if (local->job_running || local->tag)
+		if (recheck_ms && (node->now_ms >= recheck_ms || node->self.draining ||
+				   state == GUEST_INCOMING || state >= GUEST_MIGRATING))
+			guest_set_add(node->changed, slot);
+	}
+}
+
+static void run_guest_reconciliation(struct node *node, uint32_t slot)
+{
+	const struct guest *guest = &node->list.guests[slot];
+	struct local_guest *local = &node->locals[slot];
+	struct step step = {};
+
+	if (!*guest->name || local->job_running)
 		return;
+	/* Keep watching the few guests that have a message in flight. */
+	if (local->tag > node->delivered_tag) {
+		guest_set_add(node->changed, slot);
+		return;
+	}
 	update_guest_timers(node, guest, local);
 	node->self.migrating = node->now_ms < node->migration_end_ms;
 	if (local->info_valid)
-		send_msg_or_queue_job(node, guest,
-				      reconcile_guest(&node->list, guest, &local->status,
-						      &node->self));
+		step = reconcile_guest(&node->list, guest, &local->status, &node->self);
 	else if (!(local->status.failed & JOB_BIT(JOB_QUERY)))
-		send_msg_or_queue_job(node, guest, (struct step){ .job = JOB_QUERY });
+		step.job = JOB_QUERY;
+	if (local->migrating && !step_is_allowed_during_migration(step))
+		return;
+	if (step.msg)
+		guest_set_add(send_guest_msg(node, guest, step) ? node->changed :
+								  node->awaiting_send, slot);
+	else if (step.job && !queue_guest_job(node, guest, step))
+		guest_set_add(node->awaiting_worker, slot);
+}
+
+/* Reconciles, in the order of their slots, the guests that may be able to take a step. */
+static void reconcile_pending_guests(struct node *node)
+{
+	for (uint32_t slot = 0; slot < node->list.nr_guests;) {
+		uint32_t word = slot / 64;
+		uint64_t pending = node->changed[word] |
+				   (node->nr_jobs < JOBS_MAX ? node->awaiting_worker[word] : 0) |
+				   (node->send_blocked ? 0 : node->awaiting_send[word]);
+
+		pending &= UINT64_MAX << slot % 64;
+		if (!pending) {
+			slot = (word + 1) * 64;
+			continue;
+		}
+		uint64_t bit = pending & -pending;
+
+		slot = word * 64 + __builtin_ctzll(bit);
+		node->changed[word] &= ~bit;
+		node->awaiting_worker[word] &= ~bit;
+		node->awaiting_send[word] &= ~bit;
+		run_guest_reconciliation(node, slot++);
+	}
 }
 
 static void send_guest_list_sync(struct node *node)
@@ -598,11 +673,11 @@ static void send_guest_list_sync(struct node *node)
 
 int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time)
 {
-	const struct guest *guest;
-
 	node->now_ms = now_ms;
 	node->time = time;
 	node->send_blocked = false;
+	if (now_ms >= node->next_tick_ms)
+		tick(node);
 	send_guest_list_sync(node);
 	process_all_requests(node);
 	if (node->has_list)
@@ -610,10 +685,9 @@ int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time)
 	/* Publish this host's capacity first, because messages about guests trigger scheduling. */
 	if (node->has_scanned && publish_host_status(node)) {
 		broadcast_discovered_guests(node);
-		for_each_guest(guest, &node->list)
-			run_guest_reconciliation(node, guest);
+		reconcile_pending_guests(node);
 	}
-	return node->send_blocked ? BLOCKED_MS : TICK_MS;
+	return node->send_blocked ? BLOCKED_MS : node->next_tick_ms - now_ms;
 }
 
 /* Draining */
@@ -626,6 +700,7 @@ void node_start_drain(struct node *node, bool forced)
 	node->self.forced |= forced;
 	for (i = 0; i < node->list.nr_guests; i++)
 		node->locals[i].status.migration_failed = 0;
+	mark_all_guests_changed(node);
 	node_request_rescan(node);
 }
 

@@ -45,8 +45,7 @@ struct local_guest {
 	bool info_valid;	/* status.info is current, or a JOB_QUERY is refreshing it */
 	bool job_running;	/* a job other than JOB_MIGRATE is running */
 	bool migrating;		/* a JOB_MIGRATE is running */
-	/* Tag of this host's undelivered message about the guest, or 0 if there is none. */
-	uint64_t tag;
+	uint64_t tag;		/* tag of this host's last message about the guest */
 	/* Time at which to query libvirt again and retry failed jobs, or 0 if not scheduled. */
 	uint64_t recheck_ms;
 	uint64_t seq_ms;	/* when guest.seq last changed */
@@ -88,6 +87,8 @@ struct node_ops {
 			      const struct guest *guest);
 };
 
+#define GUEST_SET_WORDS	((GUESTS_MAX + 63) / 64)
+
 struct node {
 	const struct node_ops *ops;
 	struct self self;
@@ -116,6 +117,15 @@ struct node {
 	bool knows_all_guests;		/* all guest files have been sent as GMSG_DISCOVERED */
 	bool resend_status;
 	bool has_scanned;
+
+	/*
+	 * Bitmaps of the slots to reconcile: at once, when a job can start, and when a message can
+	 * be sent. Whatever changes an input of reconcile_guest() must set the bit in @changed.
+	 */
+	uint64_t changed[GUEST_SET_WORDS];
+	uint64_t awaiting_worker[GUEST_SET_WORDS];
+	uint64_t awaiting_send[GUEST_SET_WORDS];
+	uint64_t next_tick_ms;		/* when the guests' timers are next examined */
 
 	struct request requests[REQUESTS_MAX];
 	struct local_guest locals[GUESTS_MAX];

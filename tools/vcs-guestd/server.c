@@ -147,33 +147,21 @@ static json_t *guest_json(const struct guest_list *list, const struct guest *gue
 			 "memory_mib", (json_int_t)guest->memory_mib);
 }
 
-static int compare_guest_names(const void *a, const void *b)
-{
-	return strcmp((*(struct guest **)a)->name, (*(struct guest **)b)->name);
-}
-
 static json_t *guests_json(const struct guest_list *list)
 {
-	const struct guest *guest, *sorted[GUESTS_MAX];
 	json_t *guests = json_array();
-	size_t i, nr = 0;
 
-	for_each_guest(guest, list)
-		sorted[nr++] = guest;
-	qsort(sorted, nr, sizeof(*sorted), compare_guest_names);
-	for (i = 0; i < nr; i++)
-		json_array_append_new(guests, guest_json(list, sorted[i]));
+	for (uint32_t i = 0; i < list->nr_names; i++)
+		json_array_append_new(guests, guest_json(list, &list->guests[list->by_name[i]]));
 	return guests;
 }
 
 static json_t *hosts_json(const struct guest_list *list)
 {
 	json_t *hosts = json_array(), *entry;
-	int64_t free_mib[HOSTS_MAX];
 	const struct host *host;
 	size_t i;
 
-	hosts_get_free_mib(list, free_mib);
 	for_each_host(host, list) {
 		json_array_foreach(hosts, i, entry)
 			if (vcs_json_int(entry, "nodeid") > host->nodeid)
@@ -181,8 +169,9 @@ static json_t *hosts_json(const struct guest_list *list)
 		json_array_insert_new(hosts, i,
 				      json_pack("{s:I, s:I, s:b, s:o}", "nodeid",
 						(json_int_t)host->nodeid, "free_mib",
-						free_mib[host - list->hosts], "storage_failed",
-						host->storage_failed, "unavailable_reason",
+						list->free_mib[host - list->hosts],
+						"storage_failed", host->storage_failed,
+						"unavailable_reason",
 						sanitized_json(host->unavailable)));
 	}
 	return hosts;
@@ -317,11 +306,6 @@ static void reply_with_guest_list(const struct node *node, const struct job_cont
 static void start_add_guest_job(struct node *node, struct job_context ctx, const char *name,
 				uint32_t prefer)
 {
-	const struct guest *guest;
-	unsigned int nr = 0;
-
-	for_each_guest(guest, &node->list)
-		nr++;
 	ctx.job = (struct job){
 		.kind = JOB_ADD, .guest = { .host = node->self.nodeid, .prefer = prefer },
 	};
@@ -333,7 +317,7 @@ static void start_add_guest_job(struct node *node, struct job_context ctx, const
 		send_error(ctx.client, node->libvirt);
 	else if (guest_lookup(&node->list, name))
 		send_error(ctx.client, "the guest is already managed by the cluster");
-	else if (nr == GUESTS_MAX)
+	else if (node->list.nr_names == GUESTS_MAX)
 		send_error(ctx.client, "the guest list is full");
 	else if (!workers_start_job(&ctx))
 		send_error(ctx.client, "out of memory");

@@ -333,6 +333,7 @@ static void host_failure_during_migration_keeps_want_running(uint64_t seed)
 				 .host = 1,
 				 .state = GUEST_MIGRATING,
 				 .want_running = true };
+	guest_list_index_names(&list);
 	expect(reconcile_guest(&list, guest, &status, &self).msg == GMSG_STOPPING);
 	expect(guest_list_apply_msg(&list, 1, &exited) && guest->want_running);
 
@@ -365,6 +366,7 @@ static void failed_migration_to_previous_host_keeps_guest_managed(uint64_t seed)
 	};
 	struct guest_msg msg = { .kind = GMSG_START, .guest.name = "vm0" };
 
+	guest_list_index_names(&list);
 	expect(guest_list_apply_msg(&list, 1, &msg));
 	msg.kind = GMSG_EXITED;
 	msg.number = DOMAIN_ABSENT;

@@ -225,11 +225,28 @@ void __wrap_node_recovery_finish(struct node *node)
 	check_guest_list(m);
 }
 
+/* Checks that scheduling only what @msg has changed gives the result of scheduling all guests. */
+static void check_placement(const struct guest_list *before, const struct guest_list *after,
+			    uint32_t nodeid, const struct guest_msg *msg)
+{
+	static struct guest_list reference;
+
+	reference = *before;
+	guest_list_apply_msg(&reference, nodeid, msg);
+	schedule_guests(&reference, msg->time);
+	guest_list_index_names(&reference);
+	if (memcmp(&reference, after, sizeof(reference)))
+		model_fail("a message of kind %u was not scheduled like the whole list", msg->kind);
+}
+
 bool __wrap_node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len)
 {
 	struct sim_host *m = current_host(), *sender = &world.hosts[nodeid - 1];
+	static struct guest_list before;
 	struct guest_msg msg;
 
+	if (m == sender)
+		before = node->list;
 	if (!node_receive(node, nodeid, data, len)) {
 		expect(!world.is_hostile);
 		return false;
@@ -237,6 +254,8 @@ bool __wrap_node_receive(struct node *node, uint32_t nodeid, const void *data, s
 	expect(guest_msg_decode(&msg, data, len));
 	if (msg.kind <= GMSG_SYNC_END)
 		return true;
+	if (m == sender)
+		check_placement(&before, &node->list, nodeid, &msg);
 	if (msg.tag > sender->ordered_tag)
 		sender->ordered_tag = msg.tag;
 	m->position.messages++;

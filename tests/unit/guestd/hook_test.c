@@ -352,6 +352,7 @@ static int set_up(void **state)
 	guest_list_add_host(&node.list, 1);
 	guest_list_add_host(&node.list, 2);
 	*web = (struct guest){ .name = "web", .host = 1, .state = GUEST_STOPPED };
+	guest_list_index_names(&node.list);
 	clock_ms = 0;
 	daemon_starts_ms = 0;
 	group_is_stopped = false;
