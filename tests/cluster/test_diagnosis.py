@@ -83,6 +83,26 @@ def check_blocked_dlm_port_is_reported(lab):
     nft.remove_firewall(first)
 
 
+def time_check(host, *patterns):
+    start = host.lab.now()
+    assert_check_reports(host, *patterns)
+    host.lab.note(f'vcsctl check took {host.lab.now() - start:.3f} s')
+    return host.lab.now() - start
+
+
+@pytest.mark.lab(portable=False, software=nft.SOFTWARE)
+def test_vcsctl_check_waits_only_for_missing_replies_and_for_all_at_once(lab):
+    first = lab.hosts[1]
+    form_cluster(lab)
+    first.run('exec modprobe dlm')
+    assert time_check(first, 'OK    GFS2 ', 'OK    config ', 'OK    node3 .* MTU') < 0.1
+    # Four probes time out: the ping after 1 s, and both port tests and the digest query after 2 s.
+    lab.network.block_port(21064)
+    nft.add_firewall(lab.hosts[3], 'input', 'ip protocol icmp drop')
+    assert time_check(first, 'WARN  node3 .* does not respond to ping',
+                      'FAIL  node2     TCP port 21064', 'WARN  config .* node3: no reply') < 2.2
+
+
 def run_fence_tests(lab, files):
     def rejoin(host, members):
         configuration.install(host, files)

@@ -15,6 +15,7 @@
 #include <netinet/udp.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -108,6 +109,11 @@ struct icmp_packet {
 struct icmp_session {
 	const struct conf *conf;
 	struct icmp_probe *nodes;
+	/*
+	 * The sequence number for conf->nodes[0]. Each session has a range of its own, because it
+	 * also receives the replies to concurrent sessions, and late ones to earlier sessions.
+	 */
+	uint16_t first_sequence;
 	int fd4, fd6;
 	char data[65536];
 };
@@ -137,7 +143,7 @@ static uint16_t icmp_checksum(const void *data, size_t len)
 	return ~(sum + (sum >> 16));
 }
 
-/* Send an ICMP request to conf->nodes[@i]. The sequence number @i identifies the reply. */
+/* Send an ICMP request to conf->nodes[@i]. The sequence number identifies the reply. */
 static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size_t len)
 {
 	const struct conf_node *node = &session->conf->nodes[i];
@@ -148,7 +154,7 @@ static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size
 	};
 
 	packet.header.un.echo.id = htons(getpid());
-	packet.header.un.echo.sequence = htons(i);
+	packet.header.un.echo.sequence = htons(session->first_sequence + i);
 	memset(session->data, 0, len);
 	memcpy(session->data, &packet, len < sizeof(packet) ? len : sizeof(packet));
 	if (node->family == AF_INET6) {
@@ -161,17 +167,25 @@ static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size
 	sendto(session->fd4, session->data, len, 0, (void *)&in, sizeof(in));
 }
 
-/* Ping each node that has not replied yet. Returns false if no such node is left. */
-static bool icmp_send_requests(struct icmp_session *session)
+static bool icmp_replies_are_missing(const struct icmp_session *session)
+{
+	for (size_t i = 0; i < session->conf->nr_nodes; i++)
+		if (session->nodes[i].size && !session->nodes[i].replied)
+			return true;
+	return false;
+}
+
+/*
+ * Ping each node that has not replied yet. A firewall may drop timestamp requests, so nobody waits
+ * for their replies. They go first, and are thus answered before the echo request.
+ */
+static void icmp_send_requests(struct icmp_session *session)
 {
 	struct icmp_probe *node = session->nodes;
-	bool any = false;
-	size_t i;
 
-	for (i = 0; i < session->conf->nr_nodes; i++, node++) {
+	for (size_t i = 0; i < session->conf->nr_nodes; i++, node++) {
 		if (!node->size || node->replied)
 			continue;
-		any = true;
 		if (session->conf->nodes[i].family == AF_INET6) {
 			icmp_send(session, i, ICMP6_ECHO_REQUEST, node->size - IP6_LEN);
 			continue;
@@ -179,7 +193,6 @@ static bool icmp_send_requests(struct icmp_session *session)
 		icmp_send(session, i, ICMP_TIMESTAMP, sizeof(struct icmp_packet));
 		icmp_send(session, i, ICMP_ECHO, node->size - sizeof(struct iphdr));
 	}
-	return any;
 }
 
 /*
@@ -230,7 +243,7 @@ static void icmp_receive(struct icmp_session *session, int fd)
 	len -= skip;
 	memcpy(&packet, session->data + skip,
 	       (size_t)len < sizeof(packet) ? (size_t)len : sizeof(packet));
-	i = ntohs(packet.header.un.echo.sequence);
+	i = (uint16_t)(ntohs(packet.header.un.echo.sequence) - session->first_sequence);
 	if (packet.header.un.echo.id != htons(getpid()) || i >= session->conf->nr_nodes)
 		return;
 	if (packet.header.type == (skip ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY)) {
@@ -250,7 +263,8 @@ static void icmp_collect_replies(struct icmp_session *session)
 	uint64_t end = now_ms() + ICMP_ATTEMPT_MS, now;
 	size_t i;
 
-	while ((now = now_ms()) < end && poll(fds, 2, end - now) > 0)
+	while (icmp_replies_are_missing(session) && (now = now_ms()) < end &&
+	       poll(fds, 2, end - now) > 0)
 		for (i = 0; i < 2; i++)
 			if (fds[i].revents)
 				icmp_receive(session, fds[i].fd);
@@ -275,22 +289,26 @@ static int icmp_open_sockets(struct icmp_session *session)
 
 int icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes)
 {
+	static _Atomic unsigned int next_sequence;
 	struct icmp_session *session = malloc(sizeof(*session));
-	int attempt, err;
+	int err;
 	size_t i;
 
 	if (!session)
 		return -ENOMEM;
 	session->conf = conf;
 	session->nodes = nodes;
+	session->first_sequence = atomic_fetch_add(&next_sequence, conf->nr_nodes);
 	for (i = 0; i < conf->nr_nodes; i++) {
 		nodes[i].replied = false;
 		nodes[i].clock_offset_ms = ICMP_NO_TIME;
 	}
 	err = icmp_open_sockets(session);
 	if (!err) {
-		for (attempt = 0; attempt < ICMP_ATTEMPTS && icmp_send_requests(session); attempt++)
+		for (i = 0; i < ICMP_ATTEMPTS && icmp_replies_are_missing(session); i++) {
+			icmp_send_requests(session);
 			icmp_collect_replies(session);
+		}
 		close(session->fd4);
 		close(session->fd6);
 	}
@@ -472,19 +490,12 @@ static void dlm_probe_record_inbound_result(struct dlm_probe *probe,
 			probe->inbound[i] = state;
 }
 
-/* Ask each peer whose TCP SYN has not arrived to send one. Returns false if all have arrived. */
-static bool dlm_probe_send_requests(const struct dlm_probe *probe)
+static bool dlm_probe_syn_is_missing(const struct dlm_probe *probe)
 {
-	bool any = false;
-	size_t i;
-
-	for (i = 0; i < probe->nr; i++) {
-		if (probe->inbound[i] == INBOUND_OPEN)
-			continue;
-		tagged_ping_send(&probe->local_addr, &probe->nodes[i].addr, PING_REQUEST, NULL, 0);
-		any = true;
-	}
-	return any;
+	for (size_t i = 0; i < probe->nr; i++)
+		if (probe->inbound[i] != INBOUND_OPEN)
+			return true;
+	return false;
 }
 
 static void dlm_probe_collect_replies(struct dlm_probe *probe, int tcp, int pings)
@@ -497,7 +508,8 @@ static void dlm_probe_collect_replies(struct dlm_probe *probe, int tcp, int ping
 	struct sockaddr_storage from;
 	union raw_header header;
 
-	while ((now = now_ms()) < end && poll(fds, 2, end - now) > 0) {
+	while (dlm_probe_syn_is_missing(probe) && (now = now_ms()) < end &&
+	       poll(fds, 2, end - now) > 0) {
 		if (tagged_ping_read(pings, &from, PING_SYN_SENT, NULL, 0))
 			dlm_probe_record_inbound_result(probe, &from, INBOUND_BLOCKED);
 		if (raw_socket_read(tcp, &from, &header, sizeof(header)) &&
@@ -513,9 +525,14 @@ void dlm_probe_test_inbound(struct dlm_probe *probe, unsigned int ms)
 	int tcp = raw_socket_open(family, IPPROTO_TCP, TCP_FLAGS_OFFSET, TH_SYN | TH_ACK, TH_SYN,
 				  sizeof(union raw_header));
 
-	for (; tcp >= 0 && ms >= DLM_PROBE_RETRY_MS && dlm_probe_send_requests(probe);
-	     ms -= DLM_PROBE_RETRY_MS)
+	for (; tcp >= 0 && ms >= DLM_PROBE_RETRY_MS && dlm_probe_syn_is_missing(probe);
+	     ms -= DLM_PROBE_RETRY_MS) {
+		for (size_t i = 0; i < probe->nr; i++)
+			if (probe->inbound[i] != INBOUND_OPEN)
+				tagged_ping_send(&probe->local_addr, &probe->nodes[i].addr,
+						 PING_REQUEST, NULL, 0);
 		dlm_probe_collect_replies(probe, tcp, pings);
+	}
 	close(pings);
 	close(tcp);
 }

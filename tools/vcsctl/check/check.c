@@ -15,7 +15,12 @@ static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 			return VCSCTL_ERROR;
 	}
 	check.results = json_array();
-	load_and_check_cluster_state(&check);
+	load_cluster_state(&check);
+	start_network_probes(&check);
+	start_dlm_port_probes(&check);
+	start_digest_query(&check);
+	check_cluster_state(&check);
+	start_link_probes(&check);
 	check_storage_fencing(&check);
 	check_fencing_setup(&check);
 	check_network(&check);

@@ -3,6 +3,7 @@
 #ifndef VCSCTL_CHECK_H
 #define VCSCTL_CHECK_H
 
+#include <pthread.h>
 #include "vcsctl/config/conf.h"
 
 enum check_status {
@@ -22,7 +23,24 @@ struct check {
 	json_t *nodes;
 	json_t *results;
 	bool failed;
+
+	/* Probes in progress, or NULL. Each is freed by the check that reports its results. */
+	struct network_check *network;
+	struct link_probe *links;
+	struct dlm_port_check *dlm_port;
+	struct digest_query *digests;
 };
+
+struct background {
+	pthread_t thread;
+	bool has_thread;
+};
+
+/* Like calloc(), but exits on failure. */
+[[nodiscard]] void *check_alloc(size_t nr, size_t size);
+/* Call @run in a thread, or at once if none can be created. It must not use netlink or report. */
+void background_start(struct background *task, void *(*run)(void *arg), void *arg);
+void background_wait(struct background *task);
 
 /* Report one check result. Unless @status is CHECK_OK, the message must include the remedy. */
 __attribute__((format(printf, 4, 5)))
@@ -42,8 +60,14 @@ void append_node_label(struct check *check, char names[NODE_NAMES_SIZE], uint32_
 void report_kernel_without_modules(struct check *check, const char *subject, const char *release,
 				   const char *running, const char *reason);
 
-/* load_and_check_cluster_state() must run first: it sets @check->cluster and @check->nodes. */
-void load_and_check_cluster_state(struct check *check);
+/* Sets @check->cluster, and must run first. */
+void load_cluster_state(struct check *check);
+void start_network_probes(struct check *check);
+void start_dlm_port_probes(struct check *check);
+void start_digest_query(struct check *check);
+/* Sets @check->nodes, which start_link_probes() and the other checks need. */
+void check_cluster_state(struct check *check);
+void start_link_probes(struct check *check);
 void check_storage_fencing(struct check *check);
 void check_fencing_setup(struct check *check);
 void check_network(struct check *check);

@@ -4,8 +4,15 @@
  * that most nodes have, not with the local copy, so the result is the same on every node.
  */
 #include <errno.h>
+#include <stdlib.h>
 #include "check.h"
 #include "exchange.h"
+
+struct digest_query {
+	struct background task;
+	struct digest_exchange exchange;
+	int err;
+};
 
 /* The nodes whose configuration digests are available for comparison, including the local node. */
 struct compared_nodes {
@@ -103,29 +110,34 @@ static void compare_node_configs(struct check *check, const struct compared_node
 		     "; without a cluster key, fence passwords are not compared" : "");
 }
 
-void check_config_consistency(struct check *check)
+static void *query_digests(void *arg)
+{
+	struct digest_query *query = arg;
+
+	query->err = digest_exchange_query(&query->exchange);
+	return NULL;
+}
+
+void start_digest_query(struct check *check)
+{
+	if (!check->cluster && !check->self)
+		return;
+	struct digest_query *query = check_alloc(1, sizeof(*query));
+
+	digest_exchange_init(&query->exchange, check->cluster ? check->ctl->client : NULL,
+			     check->conf, check->self ? check->self->nodeid : 0);
+	check->digests = query;
+	background_start(&query->task, query_digests, query);
+}
+
+static void compare_digests(struct check *check, struct digest_exchange *exchange)
 {
 	struct compared_nodes nodes = { 0 };
-	struct digest_exchange exchange;
 	char silent[NODE_NAMES_SIZE] = "";
 	struct digest_peer *peer;
-	int err;
 
-	if (!check->cluster && !check->self) {
-		check_report(check, CHECK_WARN, "config",
-			     "not compared with the other nodes, because they are unknown until this node has joined; run this command again after joining");
-		return;
-	}
-	digest_exchange_init(&exchange, check->cluster ? check->ctl->client : NULL, check->conf,
-			     check->self ? check->self->nodeid : 0);
-	err = digest_exchange_query(&exchange);
-	if (err) {
-		check_report(check, CHECK_WARN, "config", "not compared with the other nodes: %s%s",
-			     strerror(-err), err == -EPERM ? "; run as root" : "");
-		return;
-	}
-	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++) {
-		if (peer->nodeid == exchange.local) {
+	for (peer = exchange->peers; peer < exchange->peers + exchange->nr; peer++) {
+		if (peer->nodeid == exchange->local) {
 			config_digest_compute(&peer->digest, check->conf, true);
 		} else if (!peer->replied) {
 			append_node_label(check, silent, peer->nodeid);
@@ -139,4 +151,22 @@ void check_config_consistency(struct check *check)
 		check_report(check, CHECK_WARN, "config",
 			     "could not compare with %s: no reply. Check that vcs@%s is running there, and that the firewalls allow ping in both directions",
 			     silent, check->conf->cluster);
+}
+
+void check_config_consistency(struct check *check)
+{
+	struct digest_query *query = check->digests;
+
+	if (!query) {
+		check_report(check, CHECK_WARN, "config",
+			     "not compared with the other nodes, because they are unknown until this node has joined; run this command again after joining");
+		return;
+	}
+	background_wait(&query->task);
+	if (query->err)
+		check_report(check, CHECK_WARN, "config", "not compared with the other nodes: %s%s",
+			     strerror(-query->err), query->err == -EPERM ? "; run as root" : "");
+	else
+		compare_digests(check, &query->exchange);
+	free(query);
 }

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <glob.h>
 #include <netdb.h>
+#include <stdlib.h>
 #include <unistd.h>
 #include "lib/file.h"
 #include "vcsctl/probe.h"
@@ -16,6 +17,12 @@
 #include "check.h"
 
 #define DLM_PROBE_MS	2000	/* probe timeout; allows for a briefly stalled peer */
+
+struct dlm_port_check {
+	struct background outbound, inbound;
+	struct dlm_probe probe;
+	int err;		/* of the outbound probe */
+};
 
 static void report_blocked_dlm_port(struct check *check, const char *subject,
 				    const struct sockaddr_storage *addr, bool inbound)
@@ -103,32 +110,58 @@ static void check_filesystem_disks(struct check *check)
 	globfree(&dirs);
 }
 
+static void *probe_outbound(void *arg)
+{
+	struct dlm_port_check *port = arg;
+
+	port->err = tcp_probe_reachability(&port->probe.local_addr, port->probe.nodes,
+					   port->probe.nr, DLM_PROBE_MS);
+	return NULL;
+}
+
+static void *probe_inbound(void *probe)
+{
+	dlm_probe_test_inbound(probe, DLM_PROBE_MS);
+	return NULL;
+}
+
+void start_dlm_port_probes(struct check *check)
+{
+	/* Skip the port test unless the DLM is loaded or built in. */
+	if (!check->cluster || access("/sys/kernel/dlm", F_OK))
+		return;
+	struct dlm_port_check *port = check_alloc(1, sizeof(*port));
+
+	if (!dlm_probe_init(&port->probe, check->ctl->client, check->conf->cluster)) {
+		free(port);
+		return;
+	}
+	check->dlm_port = port;
+	background_start(&port->outbound, probe_outbound, port);
+	background_start(&port->inbound, probe_inbound, &port->probe);
+}
+
 void check_dlm(struct check *check)
 {
-	struct dlm_probe probe;
-	int err;
+	struct dlm_port_check *port = check->dlm_port;
 
 	if (!check->cluster)
 		return;
 	check_dlm_state(check);
 	check_filesystem_disks(check);
-	/* Skip the port test unless the DLM is loaded or built in. */
-	if (access("/sys/kernel/dlm", F_OK))
+	if (!port)
 		return;
-	if (!dlm_probe_init(&probe, check->ctl->client, check->conf->cluster))
-		return;
-	err = tcp_probe_reachability(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
-	if (err == -EADDRNOTAVAIL) {
+	background_wait(&port->outbound);
+	background_wait(&port->inbound);
+	if (port->err == -EADDRNOTAVAIL)
 		check_report(check, CHECK_FAIL, "GFS2",
 			     "filesystems cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host. Add the address to an interface, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
-			     check->conf->cluster, node_name_or_id(check, probe.local));
-		return;
-	}
-	if (err) {
+			     check->conf->cluster, node_name_or_id(check, port->probe.local));
+	else if (port->err)
 		check_report(check, CHECK_WARN, "GFS2", "TCP port %d was not tested: %s%s",
-			     REACH_PORT, strerror(-err), err == -EPERM ? "; run as root" : "");
-		return;
-	}
-	dlm_probe_test_inbound(&probe, DLM_PROBE_MS);
-	report_dlm_port_reachability(check, &probe);
+			     REACH_PORT, strerror(-port->err),
+			     port->err == -EPERM ? "; run as root" : "");
+	else
+		report_dlm_port_reachability(check, &port->probe);
+	free(port);
 }

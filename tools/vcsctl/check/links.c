@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl check: whether the cluster survives the failure of one link, or of one port of a bond. */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "lib/corosync_conf.h"
@@ -9,6 +10,15 @@
 #include "check.h"
 
 #define DLM_PORT_PROBE_MS	200
+
+/* check.links has VCS_LINKS_MAX entries for each entry of check.nodes. */
+struct link_probe {
+	struct background task;
+	struct link_addr local, peer;
+	bool tests_port;
+	struct icmp_probe ping;
+	bool blocks_port;		/* a connection to the DLM port gets no response */
+};
 
 static unsigned int count_links(const struct conf_node *node)
 {
@@ -78,37 +88,61 @@ static bool reply_took_another_link(const struct check *check, unsigned int link
 	       link_subnet_contains(&interface, addr) && ifindex != if_nametoindex(interface.name);
 }
 
-/* Returns true if a connection to the peer's DLM port over @link gets no response. */
-static bool link_blocks_dlm_port(const struct check *check, unsigned int link,
-				 const struct link_addr *addr)
+static void *probe_link(void *arg)
 {
-	struct sockaddr_storage from = link_addr_to_sockaddr(&check->self->links[link]);
-	struct reach_node node = { .addr = link_addr_to_sockaddr(addr) };
+	struct link_probe *probe = arg;
+	struct sockaddr_storage from = link_addr_to_sockaddr(&probe->local);
+	struct reach_node node = { .addr = link_addr_to_sockaddr(&probe->peer) };
 
-	if (access("/sys/kernel/dlm", F_OK))
-		return false;
-	return !tcp_probe_reachability(&from, &node, 1, DLM_PORT_PROBE_MS) && !node.responds;
+	probe->ping = icmp_probe_address(&probe->peer, ICMP_PING_BYTES);
+	probe->blocks_port = probe->tests_port &&
+			     !tcp_probe_reachability(&from, &node, 1, DLM_PORT_PROBE_MS) &&
+			     !node.responds;
+	return NULL;
 }
 
-/* Probe a link that delivers the heartbeats of a node, whose address on that link is @address. */
-static void check_link_carries_dlm(struct check *check, uint32_t nodeid, unsigned int link,
-				   const char *address)
+/* Probe each link that delivers the heartbeats of a node. */
+void start_link_probes(struct check *check)
 {
-	const char *name = node_label_for_report(check, nodeid);
-	char interface[IF_NAMESIZE];
-	struct icmp_probe ping;
-	struct link_addr addr;
+	bool has_dlm = !access("/sys/kernel/dlm", F_OK);
+	const json_t *node, *link;
+	size_t i, j;
 
-	if (!link_addr_parse(&addr, address))
+	if (!check->self || check->conf->nr_nodes < 2 || !cluster_has_redundant_links(check->conf))
 		return;
-	ping = icmp_probe_address(&addr, ICMP_PING_BYTES);
-	if (ping.replied && reply_took_another_link(check, link, &addr, ping.ifindex))
+	check->links = check_alloc(json_array_size(check->nodes) * VCS_LINKS_MAX,
+				   sizeof(*check->links));
+	json_array_foreach(check->nodes, i, node) {
+		uint32_t nodeid = vcs_json_int(node, "nodeid");
+
+		json_array_foreach(json_object_get(node, "links"), j, link) {
+			unsigned int number = vcs_json_int(link, "link_number");
+			struct link_probe *probe = &check->links[i * VCS_LINKS_MAX + number];
+
+			if (link_is_faulty(link) || !link_is_in_state(link, "up") ||
+			    !link_addr_parse(&probe->peer, vcs_json_str(link, "address")))
+				continue;
+			probe->local = check->self->links[number];
+			probe->tests_port =
+				has_dlm && number && !conf_node_is_witness(check->conf, nodeid) &&
+				!dlm_link_is_in_state(check->cluster, nodeid, number, "blocked");
+			background_start(&probe->task, probe_link, probe);
+		}
+	}
+}
+
+static void report_link_probe(struct check *check, const char *name, unsigned int link,
+			      const char *address, struct link_probe *probe)
+{
+	const struct icmp_probe *ping = &probe->ping;
+	char interface[IF_NAMESIZE];
+
+	background_wait(&probe->task);
+	if (ping->replied && reply_took_another_link(check, link, &probe->peer, ping->ifindex))
 		check_report(check, CHECK_WARN, name,
 			     "link %u (%s) replies on the wrong interface, %s, so the failure of one switch could get a node fenced. Check both nodes for swapped cables, and give each link a network of its own",
-			     link, address, if_indextoname(ping.ifindex, interface) ?: "?");
-	else if (link && !conf_node_is_witness(check->conf, nodeid) &&
-		 !dlm_link_is_in_state(check->cluster, nodeid, link, "blocked") &&
-		 link_blocks_dlm_port(check, link, &addr))
+			     link, address, if_indextoname(ping->ifindex, interface) ?: "?");
+	else if (probe->blocks_port)
 		check_report(check, CHECK_WARN, name,
 			     "link %u (%s) drops packets to TCP port %d, so it cannot carry locks; open that port in the firewalls of the link",
 			     link, address, REACH_PORT);
@@ -118,7 +152,8 @@ static void check_link_carries_dlm(struct check *check, uint32_t nodeid, unsigne
  * Report the state of the links from @node to this node. If all link states are unknown, print
  * nothing: @node is down, and other checks report that.
  */
-static void check_links_from_node(struct check *check, const json_t *node)
+static void check_links_from_node(struct check *check, const json_t *node,
+				  struct link_probe *probes)
 {
 	const json_t *links = json_object_get(node, "links"), *link;
 	uint32_t nodeid = vcs_json_int(node, "nodeid");
@@ -141,8 +176,8 @@ static void check_links_from_node(struct check *check, const json_t *node)
 				     nr_up == 1 ? ", and only one link is left" : "",
 				     check->self->port ?: conf_port(check->conf));
 		else if (link_is_in_state(link, "up"))
-			check_link_carries_dlm(check, nodeid, number,
-					       vcs_json_str(link, "address"));
+			report_link_probe(check, name, number, vcs_json_str(link, "address"),
+					  &probes[number]);
 	}
 	if (nr_up == 1 && !nr_faulty)
 		check_report(check, CHECK_WARN, name,
@@ -179,9 +214,10 @@ void check_links(struct check *check)
 		return;
 	if (count_links(check->self) == 1)
 		check_bond_failover_time(check);
-	if (!cluster_has_redundant_links(check->conf))
+	if (!check->links)
 		return;
 	check_local_interfaces(check);
 	json_array_foreach(check->nodes, i, node)
-		check_links_from_node(check, node);
+		check_links_from_node(check, node, &check->links[i * VCS_LINKS_MAX]);
+	free(check->links);
 }

@@ -32,6 +32,8 @@ struct peer_link {
 
 struct network_check {
 	struct check *check;
+	struct background task;
+	int err;		/* a negative errno if the probes could not be sent */
 	/* Probe results. Each array has one entry per node, in the order of conf->nodes. */
 	struct peer_link *links;
 	struct icmp_probe *small, *large;
@@ -200,9 +202,9 @@ static void check_peer_connectivity(const struct network_check *net, size_t i)
 	check_clock_offset(check, name, net->small[i].clock_offset_ms);
 }
 
-/* Returns 0, or a negative errno if the probes could not be sent. */
-static int network_probe(struct network_check *net)
+static void *network_probe(void *arg)
 {
+	struct network_check *net = arg;
 	const struct conf *conf = net->check->conf;
 	size_t i;
 	int err;
@@ -217,40 +219,45 @@ static int network_probe(struct network_check *net)
 	err = icmp_probe_nodes(conf, net->small);
 	for (i = 0; i < conf->nr_nodes; i++)
 		net->large[i].size = net->small[i].replied ? net->links[i].mtu : 0;
-	return err ?: icmp_probe_nodes(conf, net->large);
+	net->err = err ?: icmp_probe_nodes(conf, net->large);
+	return NULL;
+}
+
+void start_network_probes(struct check *check)
+{
+	struct network_check *net = check_alloc(1, sizeof(*net));
+
+	*net = (struct network_check){
+		.check = check,
+		.links = check_alloc(check->conf->nr_nodes, sizeof(*net->links)),
+		.small = check_alloc(check->conf->nr_nodes, sizeof(*net->small)),
+		.large = check_alloc(check->conf->nr_nodes, sizeof(*net->large)),
+	};
+	check->network = net;
+	background_start(&net->task, network_probe, net);
 }
 
 void check_network(struct check *check)
 {
+	struct network_check *net = check->network;
 	const struct conf *conf = check->conf;
-	struct network_check net = {
-		.check = check,
-		.links = calloc(conf->nr_nodes + 1, sizeof(*net.links)),
-		.small = calloc(conf->nr_nodes + 1, sizeof(*net.small)),
-		.large = calloc(conf->nr_nodes + 1, sizeof(*net.large)),
-	};
-	size_t i;
-	int err;
 
-	if (!net.links || !net.small || !net.large)
-		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
-	err = network_probe(&net);
-	if (err)
+	background_wait(&net->task);
+	if (net->err)
 		check_report(check, CHECK_WARN, "network", "not tested: %s%s",
-			     strerror(-err), err == -EPERM ? "; run as root" : "");
-	if (check->cluster && !err)
-		nodes_walk_absent(check->ctl, check->cluster, conf, peer_set_absence_reason,
-				  &net)
-			;
-	for (i = 0; i < conf->nr_nodes; i++) {
+			     strerror(-net->err), net->err == -EPERM ? "; run as root" : "");
+	else if (check->cluster)
+		nodes_walk_absent(check->ctl, check->cluster, conf, peer_set_absence_reason, net);
+	for (size_t i = 0; i < conf->nr_nodes; i++) {
 		if (&conf->nodes[i] == check->self)
 			continue;
-		if (!err)
-			check_peer_connectivity(&net, i);
-		close(net.links[i].udp);
-		free(net.links[i].absence_reason);
+		if (!net->err)
+			check_peer_connectivity(net, i);
+		close(net->links[i].udp);
+		free(net->links[i].absence_reason);
 	}
-	free(net.large);
-	free(net.small);
-	free(net.links);
+	free(net->large);
+	free(net->small);
+	free(net->links);
+	free(net);
 }

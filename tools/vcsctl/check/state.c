@@ -286,10 +286,10 @@ static void check_nodelist(struct check *check)
 	nodelist_free(&nodelist);
 }
 
-void load_and_check_cluster_state(struct check *check)
+void load_cluster_state(struct check *check)
 {
-	json_t *cluster, *fences, *log, *nodes;
 	struct vcs_error e;
+	json_t *cluster;
 
 	/* If the module is missing, return silently, because check_host() reports that. */
 	if (!check->ctl->client && vcs_client_open(&check->ctl->client, &e))
@@ -302,6 +302,14 @@ void load_and_check_cluster_state(struct check *check)
 	}
 	cluster_add_dlm_state(cluster);
 	check->cluster = cluster;
+}
+
+void check_cluster_state(struct check *check)
+{
+	json_t *cluster = check->cluster, *fences, *log, *nodes;
+
+	if (!cluster)
+		return;
 	fences = vcsctl_incomplete_fences(check->ctl, check->conf->cluster, 0);
 	log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, check->conf->cluster);
 	nodes = nodes_collect(check->ctl, cluster, log, fences);
