@@ -3,7 +3,7 @@
  * Each DLM lockspace registers a VCS listener, and each recovery of the listener's group drives a
  * recovery of the DLM.
  *
- * stop() stops the lockspace. start() sends the POSIX locks that new members need, and then starts
+ * stop() stops the lockspace. start() sends the image locks that new members need, and then starts
  * the lockspace. When the DLM has recovered, the listener calls vcs_listener_done(). Operations
  * that fail with -ENOMEM are retried, because an existing member reboots if its start() fails.
  *
@@ -38,7 +38,7 @@
 /* A recovery passes through these states in order. stop() resets the state to LS_STOPPED. */
 enum lockspace_state {
 	LS_STOPPED,
-	LS_SENDING,		/* sending the POSIX lock snapshot */
+	LS_SENDING,		/* sending the snapshot of image locks */
 	LS_STARTED,		/* the DLM is recovering or running */
 };
 
@@ -157,7 +157,7 @@ static void lockspace_on_message(struct vcs_listener *listener, u32 nodeid, cons
 {
 	struct lockspace *ls = to_lockspace(listener);
 
-	if (plocks_receive_msg(&ls->plocks, nodeid, data, len) < 0)
+	if (plocks_receive_group_msg(&ls->plocks, nodeid, data, len))
 		pr_err_ratelimited("%s: invalid message from node %u\n", ls->name, nodeid);
 	if (nodeid != ls->local_nodeid)
 		return;
@@ -193,6 +193,11 @@ static void lockspace_on_finish(struct vcs_listener *listener)
 	complete_all(&ls->joined);
 }
 
+static void lockspace_on_cluster_changed(struct vcs_listener *listener, bool quorate)
+{
+	plocks_set_quorate(&to_lockspace(listener)->plocks, quorate);
+}
+
 /* After an eviction the core reboots the node, because GFS2 cannot be made to stop writing. */
 static void lockspace_on_ended(struct vcs_listener *listener, int error)
 {
@@ -211,6 +216,7 @@ static const struct vcs_listener_ops lockspace_listener_ops = {
 	.start = lockspace_on_start,
 	.finish = lockspace_on_finish,
 	.message = lockspace_on_message,
+	.cluster_changed = lockspace_on_cluster_changed,
 	.ended = lockspace_on_ended,
 };
 

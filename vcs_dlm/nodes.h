@@ -6,7 +6,7 @@
 #include <linux/types.h>
 
 /* Of the messages in all groups, and of the connections. */
-#define VCS_DLM_PROTOCOL_VERSION	2
+#define VCS_DLM_PROTOCOL_VERSION	3
 
 /* Begin to join the group, and set *@nodeid. @cluster must stay valid until nodes_leave(). */
 int nodes_join(const char *cluster, u32 *nodeid);

@@ -12,7 +12,6 @@
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
-#include <linux/dlm_manager.h>
 #include <linux/sched/mm.h>
 #include <linux/seq_file.h>
 #include <linux/siphash.h>
@@ -33,7 +32,6 @@
 #define HELLO_SIZE	CONN_SEGMENT_SIZE
 
 static_assert(CONN_BUFFER_SIZE >= sizeof(struct stream_frame) + STREAM_MESSAGE_MAX);
-static_assert(STREAM_MESSAGE_MAX >= DLM_MANAGER_MSG_MAX);
 
 static bool peer_is_dialed(const struct peer *peer)
 {
@@ -238,7 +236,7 @@ static void peer_deliver(struct work_struct *work)
 	mutex_unlock(&peer->lock);
 
 	list_for_each_entry_safe(msg, next, &batch, node) {
-		dlm_manager_receive(peer->nodeid, msg->data, msg->len);
+		peer->context->deliver(peer->nodeid, msg);
 		WRITE_ONCE(peer->stream.delivered, msg->seq);
 		kfree(msg);
 		cond_resched();

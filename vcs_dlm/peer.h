@@ -18,6 +18,7 @@ struct peer_context {
 	u64 session;
 	struct workqueue_struct *io_queue;
 	struct workqueue_struct *delivery_queue;	/* ordered */
+	void (*deliver)(u32 nodeid, struct stream_msg *msg);
 };
 
 struct peer_link {

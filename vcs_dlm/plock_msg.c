@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Encoding and validation of the messages in a lockspace's group. */
+/* Encoding and validation of the direct messages about POSIX locks. */
 #include <asm/byteorder.h>
 #include <linux/errno.h>
 #include <linux/limits.h>
@@ -7,71 +7,66 @@
 
 #include "plock_msg.h"
 
-void ls_message_set_lock(struct ls_message *message, unsigned int index, const struct plock *lock)
+static struct plock_wire_lock encode_lock(const struct plock *lock)
 {
-	message->locks[index] = (struct ls_message_lock) {
+	return (struct plock_wire_lock) {
 		.number = cpu_to_le64(lock->number),
 		.owner = cpu_to_le64(lock->owner),
 		.start = cpu_to_le64(lock->start),
 		.end = cpu_to_le64(lock->end),
-		.id = cpu_to_le64(lock->id),
+		.stamp = cpu_to_le64(lock->stamp),
+		.nodeid = cpu_to_le32(lock->nodeid),
 		.pid = cpu_to_le32(lock->pid),
-		.flags = cpu_to_le32((lock->exclusive ? LS_LOCK_EXCLUSIVE : 0) |
-				     (lock->wait ? LS_LOCK_WAIT : 0) |
-				     (lock->is_ofd ? LS_LOCK_OFD : 0)),
+		.flags = cpu_to_le64((lock->exclusive ? PLOCK_WIRE_EXCLUSIVE : 0) |
+				     (lock->wait ? PLOCK_WIRE_WAIT : 0) |
+				     (lock->is_ofd ? PLOCK_WIRE_OFD : 0)),
 	};
 }
 
-void ls_message_get_lock(const void *data, unsigned int index, u32 nodeid, struct plock *lock)
+void plock_msg_encode(struct plock_wire_msg *wire, const struct plock_msg *msg)
 {
-	struct ls_message_lock wire;
+	wire->type = cpu_to_le64(msg->type);
+	wire->epoch = cpu_to_le64(msg->epoch);
+	wire->permits_seen = cpu_to_le64(msg->permits_seen);
+	wire->request = encode_lock(&msg->request);
+	wire->blocker = encode_lock(&msg->blocker);
+}
 
-	memcpy(&wire, data + ls_message_size(index), sizeof(wire));
+static bool decode_lock(struct plock *lock, const struct plock_wire_lock *wire)
+{
+	u64 flags = le64_to_cpu(wire->flags);
+
 	*lock = (struct plock) {
-		.number = le64_to_cpu(wire.number),
-		.owner = le64_to_cpu(wire.owner),
-		.start = le64_to_cpu(wire.start),
-		.end = le64_to_cpu(wire.end),
-		.id = le64_to_cpu(wire.id),
-		.nodeid = nodeid,
-		.pid = le32_to_cpu(wire.pid),
-		.exclusive = le32_to_cpu(wire.flags) & LS_LOCK_EXCLUSIVE,
-		.wait = le32_to_cpu(wire.flags) & LS_LOCK_WAIT,
-		.is_ofd = le32_to_cpu(wire.flags) & LS_LOCK_OFD,
+		.number = le64_to_cpu(wire->number),
+		.owner = le64_to_cpu(wire->owner),
+		.start = le64_to_cpu(wire->start),
+		.end = le64_to_cpu(wire->end),
+		.stamp = le64_to_cpu(wire->stamp),
+		.nodeid = le32_to_cpu(wire->nodeid),
+		.pid = le32_to_cpu(wire->pid),
+		.exclusive = flags & PLOCK_WIRE_EXCLUSIVE,
+		.wait = flags & PLOCK_WIRE_WAIT,
+		.is_ofd = flags & PLOCK_WIRE_OFD,
 	};
+	return lock->start <= lock->end && lock->end <= S64_MAX &&
+	       !(flags & ~(u64)(PLOCK_WIRE_EXCLUSIVE | PLOCK_WIRE_WAIT | PLOCK_WIRE_OFD));
 }
 
-static bool lock_is_valid(const void *data, unsigned int index)
+int plock_msg_decode(struct plock_msg *msg, const void *data, size_t len)
 {
-	struct ls_message_lock wire;
+	struct plock_wire_msg wire;
+	u64 type;
 
-	memcpy(&wire, data + ls_message_size(index), sizeof(wire));
-	return le64_to_cpu(wire.start) <= le64_to_cpu(wire.end) &&
-	       le64_to_cpu(wire.end) <= S64_MAX &&
-	       !(le32_to_cpu(wire.flags) & ~(LS_LOCK_EXCLUSIVE | LS_LOCK_WAIT | LS_LOCK_OFD));
-}
-
-static bool msg_type_is_valid(u64 type, bool in_recovery, unsigned int nr_locks)
-{
-	if (in_recovery)
-		return type == LS_MSG_SNAPSHOT && nr_locks;
-	return type >= LS_MSG_LOCK && type <= LS_MSG_GET && nr_locks == 1;
-}
-
-int ls_message_parse(const void *data, size_t len, bool in_recovery, unsigned int *nr_locks)
-{
-	unsigned int i;
-	__le64 type;
-
-	if (len < sizeof(type))
+	if (len != sizeof(wire))
 		return -EPROTO;
-	memcpy(&type, data, sizeof(type));
-	*nr_locks = (len - sizeof(type)) / sizeof(struct ls_message_lock);
-	if (len != ls_message_size(*nr_locks) ||
-	    !msg_type_is_valid(le64_to_cpu(type), in_recovery, *nr_locks))
+	memcpy(&wire, data, sizeof(wire));
+	type = le64_to_cpu(wire.type);
+	if (type < PLOCK_MSG_ASK || type > PLOCK_MSG_LIST_END ||
+	    !decode_lock(&msg->request, &wire.request) ||
+	    !decode_lock(&msg->blocker, &wire.blocker))
 		return -EPROTO;
-	for (i = 0; i < *nr_locks; i++)
-		if (!lock_is_valid(data, i))
-			return -EPROTO;
-	return le64_to_cpu(type);
+	msg->type = type;
+	msg->epoch = le64_to_cpu(wire.epoch);
+	msg->permits_seen = le64_to_cpu(wire.permits_seen);
+	return 0;
 }

@@ -1,60 +1,59 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The format of the messages that the members of a lockspace send to their group. */
+/* The messages about POSIX locks that one member of a lockspace sends directly to another. */
 #ifndef VCS_DLM_PLOCK_MSG_H
 #define VCS_DLM_PLOCK_MSG_H
 
-#include <linux/vcs.h>
-
 #include "plock_table.h"
 
-enum ls_message_type {
-	/* Sent during a recovery: one or more of the sender's POSIX locks, for new members. */
-	LS_MSG_SNAPSHOT = 1,
-	/* Sent between recoveries; each message carries one lock: */
-	LS_MSG_LOCK,
-	LS_MSG_UNLOCK,
-	LS_MSG_CANCEL,		/* cancels the waiting LS_MSG_LOCK with the same ID */
-	LS_MSG_GET,
+enum plock_msg_type {
+	/* For plock_queue.c. An ask stays open until it gets its last answer or is withdrawn. */
+	PLOCK_MSG_ASK = 1,
+	PLOCK_MSG_WITHDRAW,
+	PLOCK_MSG_BUSY,		/* the last answer only if the request does not wait */
+	PLOCK_MSG_PERMIT,
+	PLOCK_MSG_PROMISE,	/* a permit from a node that does not use the file at all */
+	/* For listings: a question, and its replies. */
+	PLOCK_MSG_LIST,
+	PLOCK_MSG_WAITER,
+	PLOCK_MSG_LIST_END,
 };
 
-#define LS_LOCK_EXCLUSIVE	0x1
-#define LS_LOCK_WAIT		0x2
-#define LS_LOCK_OFD		0x4
+struct plock_msg {
+	enum plock_msg_type type;
+	u64 epoch;		/* the sender's last recovery */
+	union {
+		u64 permits_seen;	/* how many the sender has had from the receiver */
+		u64 listing;
+	};
+	struct plock request;
+	struct plock blocker;	/* for PLOCK_MSG_BUSY and PLOCK_MSG_WAITER */
+};
 
-struct ls_message_lock {
+#define PLOCK_WIRE_EXCLUSIVE	0x1
+#define PLOCK_WIRE_WAIT		0x2
+#define PLOCK_WIRE_OFD		0x4
+
+struct plock_wire_lock {
 	__le64 number;
 	__le64 owner;
 	__le64 start;
 	__le64 end;
-	__le64 id;
+	__le64 stamp;
+	__le32 nodeid;
 	__le32 pid;
-	__le32 flags;
+	__le64 flags;
 };
 
-#define LS_MESSAGE_LOCKS_MAX	((VCS_GROUP_MESSAGE_MAX - sizeof(__le64)) / \
-				 sizeof(struct ls_message_lock))
-
-struct ls_message {
+struct plock_wire_msg {
 	__le64 type;
-	struct ls_message_lock locks[LS_MESSAGE_LOCKS_MAX];
+	__le64 epoch;
+	__le64 permits_seen;
+	struct plock_wire_lock request;
+	struct plock_wire_lock blocker;
 };
 
-static inline size_t ls_message_size(unsigned int nr_locks)
-{
-	return sizeof(__le64) + nr_locks * sizeof(struct ls_message_lock);
-}
-
-void ls_message_set_lock(struct ls_message *message, unsigned int index, const struct plock *lock);
-
-/*
- * Validate a message. Returns its type and sets *@nr_locks to the number of locks in it, or returns
- * -EPROTO if the message is invalid. @data need not be aligned.
- */
-int ls_message_parse(const void *data, size_t len, bool in_recovery, unsigned int *nr_locks);
-/*
- * Decode lock @index of a message from node @nodeid. The message must have passed
- * ls_message_parse().
- */
-void ls_message_get_lock(const void *data, unsigned int index, u32 nodeid, struct plock *lock);
+void plock_msg_encode(struct plock_wire_msg *wire, const struct plock_msg *msg);
+/* Returns 0 or -EPROTO. @data need not be aligned. */
+int plock_msg_decode(struct plock_msg *msg, const void *data, size_t len);
 
 #endif

@@ -3,13 +3,11 @@
  * Two files for each lockspace in /proc/fs/vcs_dlm, which only root can read:
  *
  * NAME.waiters has a row for each request that waits for a POSIX lock, for "vcsctl lock list".
- * "since" is in seconds of CLOCK_MONOTONIC, and 0 for a request of another node.
+ * "since" is in seconds of CLOCK_MONOTONIC, and 0 for a request of another node. The row
+ * "NODE silent" says that the requests of that node are missing.
  *
- * NAME.failed has a row for each lock that a failed node held, for vcs-guestd. The row "NODE end"
- * proves that the rows above it include all locks of that node.
- *
- * plocks.lock is held for one page of text at a time, and the next page is found by a search. A
- * listing omits what was added after it began, so it ends however busy the lockspace is.
+ * NAME.failed has a row for each image lock that a failed node held, for vcs-guestd. The row
+ * "NODE end" proves that the rows above it include all image locks of that node.
  */
 #include <linux/dlm.h>
 #include <linux/proc_fs.h>
@@ -17,130 +15,65 @@
 
 #include "plock.h"
 
-struct listing {
-	struct plocks *plocks;
-	const struct rb_root *tree;
-	u64 last_serial;
-	/* The key of the next record: */
-	u64 number;
-	u64 serial;
-};
-
-static void *listing_move_to(struct listing *listing, struct plock_record *record)
+static int waiters_show(struct seq_file *seq, void *unused)
 {
-	listing->number = record ? record->lock.number : U64_MAX;
-	listing->serial = record ? record->serial : U64_MAX;
-	return record;
-}
+	const struct plock_waiter *waiter;
+	struct plock_listing listing;
+	const struct plock *lock;
+	struct rb_node *node;
+	unsigned int i;
 
-static void *listing_start(struct seq_file *seq, loff_t *pos, struct plocks *plocks,
-			   const struct rb_root *tree)
-{
-	struct listing *listing = seq->private;
-
-	mutex_lock(&plocks->lock);
-	if (*pos)
-		return plock_record_seek(tree, listing->number, listing->serial);
-	*listing = (struct listing){ plocks, tree, plocks->table.last_serial };
-	return SEQ_START_TOKEN;
-}
-
-static void *waiters_start(struct seq_file *seq, loff_t *pos)
-{
-	struct plocks *plocks = pde_data(file_inode(seq->file));
-
-	return listing_start(seq, pos, plocks, &plocks->table.waiters);
-}
-
-static void *failed_start(struct seq_file *seq, loff_t *pos)
-{
-	struct plocks *plocks = pde_data(file_inode(seq->file));
-
-	return listing_start(seq, pos, plocks, &plocks->table.failed);
-}
-
-static void *listing_next(struct seq_file *seq, void *record, loff_t *pos)
-{
-	struct listing *listing = seq->private;
-
-	++*pos;
-	if (record == SEQ_START_TOKEN)
-		return listing_move_to(listing, plock_record_seek(listing->tree, 0, 0));
-	return listing_move_to(listing, plock_record_next(record));
-}
-
-static void listing_stop(struct seq_file *seq, void *record)
-{
-	struct listing *listing = seq->private;
-
-	mutex_unlock(&listing->plocks->lock);
-}
-
-static int waiters_show(struct seq_file *seq, void *data)
-{
-	const struct listing *listing = seq->private;
-	const struct plock_record *record = data;
-	const struct plock *lock, *holder;
-
-	if (data == SEQ_START_TOKEN) {
-		seq_puts(seq, "inode start end node pid since holder_node holder_pid\n");
-		return 0;
-	}
-	if (record->serial > listing->last_serial)
-		return 0;
-	lock = &record->lock;
-	holder = plock_table_find_conflict(&listing->plocks->table, lock);
-	if (!WARN_ON_ONCE(!holder))
+	plocks_list_waiters(seq->private, &listing);
+	seq_puts(seq, "inode start end node pid since holder_node holder_pid\n");
+	for (node = rb_first(&listing.waiters); node; node = rb_next(node)) {
+		waiter = rb_entry(node, struct plock_waiter, node);
+		lock = &waiter->request;
 		seq_printf(seq, "%llu %llu %llu %u %d %u %u %d\n", lock->number, lock->start,
-			   lock->end, lock->nodeid, lock->pid, lock->since, holder->nodeid,
-			   holder->pid);
+			   lock->end, lock->nodeid, lock->pid, lock->since, waiter->blocker.nodeid,
+			   waiter->blocker.pid);
+	}
+	for (i = 0; i < ARRAY_SIZE(listing.silent); i++)
+		if (listing.silent[i])
+			seq_printf(seq, "%u silent\n", listing.silent[i]);
+	plock_listing_free(&listing);
 	return 0;
 }
 
-static int failed_show(struct seq_file *seq, void *data)
+static int failed_show(struct seq_file *seq, void *unused)
 {
-	const struct listing *listing = seq->private;
-	const struct plock_record *record = data;
+	struct plocks *plocks = seq->private;
+	const struct image_failure *failure;
+	const struct image_lock *lock;
+	unsigned int i;
 
-	if (data == SEQ_START_TOKEN)
-		seq_puts(seq, "node inode start end\n");
-	else if (record->serial > listing->last_serial)
-		return 0;
-	else if (record->lock.number == PLOCK_END_OF_NODE)
-		seq_printf(seq, "%u end\n", record->lock.nodeid);
-	else
-		seq_printf(seq, "%u %llu %llu %llu\n", record->lock.nodeid, record->lock.number,
-			   record->lock.start, record->lock.end);
+	seq_puts(seq, "node inode start end\n");
+	mutex_lock(&plocks->lock);
+	list_for_each_entry(failure, &plocks->images.failures, node) {
+		list_for_each_entry(lock, &failure->locks, node)
+			for (i = 0; i < IMAGE_BYTES; i++)
+				if (lock->bytes & BIT(i))
+					seq_printf(seq, "%u %llu %llu %llu\n", lock->nodeid,
+						   lock->number, image_offsets[i],
+						   image_offsets[i]);
+		seq_printf(seq, "%u end\n", failure->nodeid);
+	}
+	mutex_unlock(&plocks->lock);
 	return 0;
 }
-
-static const struct seq_operations waiters_ops = {
-	.start = waiters_start,
-	.next = listing_next,
-	.stop = listing_stop,
-	.show = waiters_show,
-};
-
-static const struct seq_operations failed_ops = {
-	.start = failed_start,
-	.next = listing_next,
-	.stop = listing_stop,
-	.show = failed_show,
-};
 
 static struct proc_dir_entry *create_file(struct plocks *plocks, const char *suffix,
-					  const struct seq_operations *ops)
+					  int (*show)(struct seq_file *seq, void *unused))
 {
 	char path[sizeof("fs/" KBUILD_MODNAME "/.waiters") + DLM_LOCKSPACE_LEN];
 
-	snprintf(path, sizeof(path), "fs/" KBUILD_MODNAME "/%s.%s", plocks->name, suffix);
-	return proc_create_seq_private(path, 0400, NULL, ops, sizeof(struct listing), plocks);
+	snprintf(path, sizeof(path), "fs/" KBUILD_MODNAME "/%s.%s", plocks->port.name, suffix);
+	return proc_create_single_data(path, 0400, NULL, show, plocks);
 }
 
 int plocks_proc_create(struct plocks *plocks)
 {
-	plocks->proc_waiters = create_file(plocks, "waiters", &waiters_ops);
-	plocks->proc_failed = create_file(plocks, "failed", &failed_ops);
+	plocks->proc_waiters = create_file(plocks, "waiters", waiters_show);
+	plocks->proc_failed = create_file(plocks, "failed", failed_show);
 	return plocks->proc_waiters && plocks->proc_failed ? 0 : -ENOMEM;
 }
 

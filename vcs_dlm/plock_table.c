@@ -1,25 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The rules for POSIX locks: conflicts, splitting and merging of ranges, and the order of waiters.
- *
- * Each member applies the same operations to its own table, and all must reach the same result. An
- * operation must therefore never fail on just one node, so allocations use __GFP_NOFAIL. plock.c
- * limits the size of the table.
+ * The rules for POSIX locks: conflicts, and the splitting and merging of ranges.
  *
  * Each lock is in two trees of its file. One is sorted by owner and offset, which works because the
  * locks of an owner never overlap. The other is an interval tree of the locks of its mode. So a
- * request takes logarithmic time for each lock that it replaces, and if it frees a range, for each
- * waiter on the file.
+ * request takes logarithmic time for each lock that it replaces.
  */
-#include <linux/errno.h>
 #include <linux/minmax.h>
 #include <linux/rbtree_augmented.h>
 #include <linux/sched.h>
 #include <linux/slab.h>
 
 #include "plock_table.h"
-
-#define GFP_TABLE	(GFP_NOIO | __GFP_NOFAIL)
 
 /* A file that has locks. */
 struct plock_file {
@@ -44,7 +36,6 @@ struct held_lock {
 	struct rb_node by_owner;
 	struct rb_node by_range;
 	struct reach reach;
-	struct list_head list;
 	struct plock lock;
 };
 
@@ -76,7 +67,7 @@ void plock_table_charge(struct plock_table *table, u32 uid, int delta)
 	struct plock_user *user = find_user(table, uid);
 
 	if (!user) {
-		user = kzalloc(sizeof(*user), GFP_TABLE);
+		user = kzalloc(sizeof(*user), GFP_PLOCK);
 		user->uid = uid;
 		rb_add(&user->node, &table->users, user_is_less);
 	}
@@ -214,13 +205,17 @@ static struct plock_file *find_file(const struct plock_table *table, u64 number)
 			     node);
 }
 
+bool plock_table_has_file(const struct plock_table *table, u64 number)
+{
+	return find_file(table, number);
+}
+
 /* Overlapping ranges of one owner compare as equal. */
 static int compare_owner_range(const void *key, const struct rb_node *node)
 {
 	const struct plock *a = key, *b = &rb_entry(node, struct held_lock, by_owner)->lock;
 
-	return plock_cmp(a->nodeid, b->nodeid) ?: plock_cmp(a->owner, b->owner) ?:
-	       (a->start > b->end) - (a->end < b->start);
+	return plock_cmp(a->owner, b->owner) ?: (a->start > b->end) - (a->end < b->start);
 }
 
 static bool owner_range_is_less(struct rb_node *a, const struct rb_node *b)
@@ -257,23 +252,20 @@ const struct plock *plock_table_find_conflict(const struct plock_table *table,
 					     range_tree_find(&file->by_range[false], request);
 }
 
-void plock_table_insert(struct plock_table *table, const struct plock *lock)
+static void insert_lock(struct plock_table *table, const struct plock *lock)
 {
 	struct plock_file *file = find_file(table, lock->number);
-	struct held_lock *held = kmalloc(sizeof(*held), GFP_TABLE);
-	bool is_local = lock->nodeid == table->local_nodeid;
+	struct held_lock *held = kmalloc(sizeof(*held), GFP_PLOCK);
 
 	if (!file) {
-		file = kzalloc(sizeof(*file), GFP_TABLE);
+		file = kzalloc(sizeof(*file), GFP_PLOCK);
 		file->number = lock->number;
 		rb_add(&file->node, &table->files, file_is_less);
 	}
 	held->lock = *lock;
 	rb_add(&held->by_owner, &file->by_owner, owner_range_is_less);
 	range_tree_insert(&file->by_range[lock->exclusive], held);
-	list_add_tail(&held->list, is_local ? &table->local_locks : &table->remote_locks);
-	if (is_local)
-		plock_table_charge(table, lock->uid, 1);
+	plock_table_charge(table, lock->uid, 1);
 }
 
 static void remove_lock(struct plock_table *table, struct held_lock *held)
@@ -283,9 +275,7 @@ static void remove_lock(struct plock_table *table, struct held_lock *held)
 	rb_erase(&held->by_owner, &file->by_owner);
 	rb_erase_augmented(&held->by_range, &file->by_range[held->lock.exclusive],
 			   &reach_callbacks);
-	list_del(&held->list);
-	if (held->lock.nodeid == table->local_nodeid)
-		plock_table_charge(table, held->lock.uid, -1);
+	plock_table_charge(table, held->lock.uid, -1);
 	kfree(held);
 	if (RB_EMPTY_ROOT(&file->by_owner)) {
 		rb_erase(&file->node, &table->files);
@@ -294,97 +284,22 @@ static void remove_lock(struct plock_table *table, struct held_lock *held)
 	cond_resched();
 }
 
-const struct plock *plock_table_next_local_lock(const struct plock_table *table,
-						const struct plock *prev)
+void plock_table_unlock(struct plock_table *table, const struct plock *range)
 {
-	const struct list_head *head = &table->local_locks, *at = head;
-
-	if (prev)
-		at = &container_of(prev, struct held_lock, lock)->list;
-	return at->next == head ? NULL : &list_entry(at->next, struct held_lock, list)->lock;
-}
-
-/* Records */
-
-static struct plock_record *record_entry(const struct rb_node *node)
-{
-	return rb_entry_safe(node, struct plock_record, node);
-}
-
-struct plock_record *plock_record_seek(const struct rb_root *tree, u64 number, u64 serial)
-{
-	struct plock_record *record = record_entry(tree->rb_node), *found = NULL;
-	int order;
-
-	while (record) {
-		order = plock_cmp(record->lock.number, number) ?: plock_cmp(record->serial, serial);
-		if (order >= 0)
-			found = record;
-		record = record_entry(order >= 0 ? record->node.rb_left : record->node.rb_right);
-	}
-	return found;
-}
-
-struct plock_record *plock_record_next(const struct plock_record *record)
-{
-	return record_entry(rb_next(&record->node));
-}
-
-/* The body may remove @record. */
-#define for_each_record(record, next, tree, first_number)				\
-	for (next = plock_record_seek(tree, first_number, 0);				\
-	     (record = next) && (next = plock_record_next(record), true);)
-
-/* A new record has the highest serial, and rb_add() puts it after its equals. */
-static bool record_is_less(struct rb_node *a, const struct rb_node *b)
-{
-	return record_entry(a)->lock.number < record_entry(b)->lock.number;
-}
-
-static void add_record(struct plock_table *table, struct rb_root *tree, const struct plock *lock)
-{
-	struct plock_record *record = kmalloc(sizeof(*record), GFP_TABLE);
-
-	record->serial = ++table->last_serial;
-	record->lock = *lock;
-	rb_add(&record->node, tree, record_is_less);
-}
-
-static void remove_record(struct rb_root *tree, struct plock_record *record)
-{
-	rb_erase(&record->node, tree);
-	kfree(record);
-	cond_resched();
-}
-
-static void remove_all_records(struct rb_root *tree)
-{
-	while (!RB_EMPTY_ROOT(tree))
-		remove_record(tree, record_entry(tree->rb_node));
-}
-
-/* Requests */
-
-/* Trim, split or remove the owner's locks in @range. Returns true if one of them was exclusive. */
-static bool clear_range(struct plock_table *table, const struct plock *range)
-{
-	bool was_exclusive = false;
 	struct held_lock *held;
 	struct plock head, tail;
 
 	while ((held = find_held(table, range))) {
-		was_exclusive |= held->lock.exclusive;
 		head = held->lock;
 		tail = held->lock;
 		remove_lock(table, held);
 		head.end = range->start - 1;
 		tail.start = range->end + 1;
 		if (head.start < range->start)
-			plock_table_insert(table, &head);
+			insert_lock(table, &head);
 		if (tail.end > range->end)
-			plock_table_insert(table, &tail);
+			insert_lock(table, &tail);
 	}
-	return was_exclusive;
 }
 
 /* Extend @lock over the owner's lock of the same mode at offset @byte. */
@@ -402,133 +317,23 @@ static void merge_with_neighbor(const struct plock_table *table, struct plock *l
 	}
 }
 
-/* Returns true if the grant has downgraded a lock, which can unblock a waiter. */
-static bool grant_request(struct plock_table *table, const struct plock *request)
+void plock_table_lock(struct plock_table *table, const struct plock *lock)
 {
-	struct plock merged = *request;
-	bool was_exclusive;
+	struct plock merged = *lock;
 
-	table->granting(table, request);
 	/* An offset of -1 wraps around to one that no lock has. */
-	merge_with_neighbor(table, &merged, request->start - 1);
-	merge_with_neighbor(table, &merged, request->end + 1);
-	was_exclusive = clear_range(table, &merged);
-	plock_table_insert(table, &merged);
-	return was_exclusive && !request->exclusive;
-}
-
-static void grant_waiters(struct plock_table *table, u64 number)
-{
-	struct plock_record *waiter, *next;
-	bool downgraded;
-
-	do {
-		downgraded = false;
-		for_each_record(waiter, next, &table->waiters, number) {
-			if (waiter->lock.number != number)
-				break;
-			if (plock_table_find_conflict(table, &waiter->lock))
-				continue;
-			downgraded |= grant_request(table, &waiter->lock);
-			remove_record(&table->waiters, waiter);
-		}
-	} while (downgraded);
-}
-
-int plock_table_lock(struct plock_table *table, const struct plock *request)
-{
-	if (plock_table_find_conflict(table, request)) {
-		if (!request->wait)
-			return -EAGAIN;
-		add_record(table, &table->waiters, request);
-		return -EINPROGRESS;
-	}
-	if (grant_request(table, request))
-		grant_waiters(table, request->number);
-	return 0;
-}
-
-void plock_table_unlock(struct plock_table *table, const struct plock *range)
-{
-	clear_range(table, range);
-	grant_waiters(table, range->number);
-}
-
-bool plock_table_cancel(struct plock_table *table, const struct plock *request)
-{
-	struct plock_record *waiter, *next;
-
-	for_each_record(waiter, next, &table->waiters, request->number) {
-		if (waiter->lock.number != request->number)
-			break;
-		if (waiter->lock.nodeid == request->nodeid && waiter->lock.id == request->id) {
-			remove_record(&table->waiters, waiter);
-			return true;
-		}
-	}
-	return false;
-}
-
-/* Recovery */
-
-void plock_table_remove_waiters(struct plock_table *table)
-{
-	remove_all_records(&table->waiters);
-}
-
-static bool failure_is_recorded(const struct plock_table *table, u32 nodeid)
-{
-	const struct plock_record *end = plock_record_seek(&table->failed, PLOCK_END_OF_NODE, 0);
-
-	while (end && end->lock.nodeid != nodeid)
-		end = plock_record_next(end);
-	return end;
-}
-
-void plock_table_remove_node(struct plock_table *table, u32 nodeid, bool record)
-{
-	const struct plock end = { .number = PLOCK_END_OF_NODE, .nodeid = nodeid };
-	struct held_lock *held, *next;
-
-	record &= !failure_is_recorded(table, nodeid);
-	list_for_each_entry_safe(held, next, &table->remote_locks, list) {
-		if (held->lock.nodeid != nodeid)
-			continue;
-		if (record)
-			add_record(table, &table->failed, &held->lock);
-		remove_lock(table, held);
-	}
-	if (record)
-		add_record(table, &table->failed, &end);
-}
-
-void plock_table_forget_failure(struct plock_table *table, u32 nodeid)
-{
-	struct plock_record *record, *next;
-
-	if (!failure_is_recorded(table, nodeid))
-		return;
-	for_each_record(record, next, &table->failed, 0)
-		if (record->lock.nodeid == nodeid)
-			remove_record(&table->failed, record);
+	merge_with_neighbor(table, &merged, lock->start - 1);
+	merge_with_neighbor(table, &merged, lock->end + 1);
+	plock_table_unlock(table, &merged);
+	insert_lock(table, &merged);
 }
 
 void plock_table_clear(struct plock_table *table)
 {
-	struct held_lock *held, *next;
+	struct plock_file *file;
 
-	remove_all_records(&table->waiters);
-	remove_all_records(&table->failed);
-	list_for_each_entry_safe(held, next, &table->local_locks, list)
-		remove_lock(table, held);
-	list_for_each_entry_safe(held, next, &table->remote_locks, list)
-		remove_lock(table, held);
-}
-
-void plock_table_init(struct plock_table *table, u32 local_nodeid,
-		      void (*granting)(struct plock_table *table, const struct plock *request))
-{
-	*table = (struct plock_table){ .local_nodeid = local_nodeid, .granting = granting };
-	INIT_LIST_HEAD(&table->local_locks);
-	INIT_LIST_HEAD(&table->remote_locks);
+	while (!RB_EMPTY_ROOT(&table->files)) {
+		file = rb_entry(table->files.rb_node, struct plock_file, node);
+		remove_lock(table, rb_entry(file->by_owner.rb_node, struct held_lock, by_owner));
+	}
 }

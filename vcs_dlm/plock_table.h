@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The table of the POSIX locks in one lockspace. The caller serializes all access. */
+/* The POSIX locks that this node holds in one lockspace. The caller serializes all access. */
 #ifndef VCS_DLM_PLOCK_TABLE_H
 #define VCS_DLM_PLOCK_TABLE_H
 
-#include <linux/list.h>
 #include <linux/rbtree.h>
 #include <linux/types.h>
+
+/* For small objects that an unlock or a message needs, since neither can report an error. */
+#define GFP_PLOCK	(GFP_NOIO | __GFP_NOFAIL)
 
 /* A lock or a request for the bytes @start to @end, inclusive. Neither offset exceeds S64_MAX. */
 struct plock {
@@ -14,7 +16,7 @@ struct plock {
 	u64 owner;
 	u64 start;
 	u64 end;
-	u64 id;			/* identifies a request on its node */
+	u64 stamp;		/* logical time of the request, unique on its node */
 	u32 nodeid;
 	s32 pid;
 	bool exclusive;
@@ -25,30 +27,12 @@ struct plock {
 	u32 since;		/* ktime_get_seconds() at the request */
 };
 
-/* A waiter, or a lock of a failed node. Their trees are sorted by file and then by @serial. */
-struct plock_record {
-	struct rb_node node;
-	u64 serial;
-	struct plock lock;
-};
-
-/* A record with this file number follows the locks of each failed node. */
-#define PLOCK_END_OF_NODE	U64_MAX
-
+/* Valid if zeroed. */
 struct plock_table {
 	struct rb_root files;
-	struct list_head local_locks;
-	struct list_head remote_locks;
-	struct rb_root waiters;
-	/* What each failed node held when it failed, until it joins again. For vcs-guestd. */
-	struct rb_root failed;
-	u64 last_serial;
-	u32 local_nodeid;
-	/* The local node's locks, plus what plock_table_charge() has added. */
+	/* The number of locks, plus what plock_table_charge() has added. */
 	u32 usage;
 	struct rb_root users;
-	/* Called before each grant. It may read the table, and call plock_table_charge(). */
-	void (*granting)(struct plock_table *table, const struct plock *request);
 };
 
 static inline int plock_cmp(u64 a, u64 b)
@@ -56,37 +40,34 @@ static inline int plock_cmp(u64 a, u64 b)
 	return (a > b) - (a < b);
 }
 
-void plock_table_init(struct plock_table *table, u32 local_nodeid,
-		      void (*granting)(struct plock_table *table, const struct plock *request));
+/* Orders the requests of all nodes; the older one is less. */
+static inline int plock_cmp_age(const struct plock *a, const struct plock *b)
+{
+	return plock_cmp(a->stamp, b->stamp) ?: plock_cmp(a->nodeid, b->nodeid);
+}
+
+/* Both must be on the same file. */
+static inline bool plock_conflicts(const struct plock *a, const struct plock *b)
+{
+	return a->start <= b->end && b->start <= a->end && (a->exclusive || b->exclusive) &&
+	       (a->nodeid != b->nodeid || a->owner != b->owner);
+}
+
 void plock_table_clear(struct plock_table *table);
 
 void plock_table_charge(struct plock_table *table, u32 uid, int delta);
 u32 plock_table_user_usage(const struct plock_table *table, u32 uid);
 
-/* Return a lock that prevents @request from being granted, or NULL. */
+bool plock_table_has_file(const struct plock_table *table, u64 number);
+/* Return a lock that conflicts with @request, which may be of any node, or NULL. */
 const struct plock *plock_table_find_conflict(const struct plock_table *table,
 					      const struct plock *request);
 /* Return a lock that the owner of @range holds in that range, or NULL. */
 const struct plock *plock_table_find_owner_lock(const struct plock_table *table,
 						const struct plock *range);
-/* Return the local node's lock after @prev, which is NULL for the first, or NULL at the end. */
-const struct plock *plock_table_next_local_lock(const struct plock_table *table,
-						const struct plock *prev);
-/* Return the first record in @tree that does not sort before @number and @serial, or NULL. */
-struct plock_record *plock_record_seek(const struct rb_root *tree, u64 number, u64 serial);
-struct plock_record *plock_record_next(const struct plock_record *record);
 
-/* Returns 0 if @request is granted, -EINPROGRESS if it now waits, and otherwise -EAGAIN. */
-int plock_table_lock(struct plock_table *table, const struct plock *request);
+/* Add @lock, which has no conflict, in place of what its owner holds in that range. */
+void plock_table_lock(struct plock_table *table, const struct plock *lock);
 void plock_table_unlock(struct plock_table *table, const struct plock *range);
-/* Remove the waiter with the file, node and ID of @request. Returns false if there is none. */
-bool plock_table_cancel(struct plock_table *table, const struct plock *request);
-
-/* These functions are used during a recovery. They do not grant any waiting request. */
-void plock_table_insert(struct plock_table *table, const struct plock *lock);
-void plock_table_remove_waiters(struct plock_table *table);
-/* Remove another node's locks. With @record, the first call copies them to @table->failed. */
-void plock_table_remove_node(struct plock_table *table, u32 nodeid, bool record);
-void plock_table_forget_failure(struct plock_table *table, u32 nodeid);
 
 #endif

@@ -45,7 +45,8 @@ static size_t write_frame(const struct stream *stream, const struct stream_msg *
 	const struct stream_frame frame = {
 		.seq = cpu_to_le32(msg->seq),
 		.ack = cpu_to_le32(READ_ONCE(stream->delivered)),
-		.len = cpu_to_le32(msg->len),
+		.len = cpu_to_le16(msg->len),
+		.channel = cpu_to_le16(msg->channel),
 	};
 
 	if (size < sizeof(frame) + msg->len)
@@ -103,7 +104,7 @@ int stream_read(struct stream *stream, const void *buf, size_t len, bool *progre
 	while (len - done >= sizeof(frame)) {
 		memcpy(&frame, buf + done, sizeof(frame));
 		seq = le32_to_cpu(frame.seq);
-		size = le32_to_cpu(frame.len);
+		size = le16_to_cpu(frame.len);
 		if (size > STREAM_MESSAGE_MAX || (size && seq_after(seq, stream->received + 1)) ||
 		    seq_after(le32_to_cpu(frame.ack), stream->queued))
 			return -EPROTO;
@@ -116,6 +117,7 @@ int stream_read(struct stream *stream, const void *buf, size_t len, bool *progre
 			if (!msg)
 				break;
 			memcpy(msg->data, buf + done + sizeof(frame), size);
+			msg->channel = le16_to_cpu(frame.channel);
 			msg->seq = ++stream->received;
 			list_add_tail(&msg->node, &stream->undelivered);
 		}

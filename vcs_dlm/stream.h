@@ -12,13 +12,17 @@
 
 #define STREAM_MESSAGE_MAX	4096
 
+/* Tells the receiver whom a message is for. The channels share one order. */
+enum stream_channel { STREAM_DLM, STREAM_PORTS };
+
 struct stream_msg {
 	struct list_head node;
 	union {
 		u32 nodeid;	/* the destination, until the message is queued */
 		u32 seq;
 	};
-	u32 len;
+	u16 len;
+	u16 channel;
 	u8 data[] __aligned(8);
 };
 
@@ -26,7 +30,8 @@ struct stream_msg {
 struct stream_frame {
 	__le32 seq;
 	__le32 ack;		/* the last message that the frame's sender has delivered */
-	__le32 len;
+	__le16 len;
+	__le16 channel;
 };
 
 struct stream {

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The list of peers, and a listening socket on each link.
+ * The lists of peers and ports, and a listening socket on each link. A message for a port begins
+ * with the port's name and a zero byte.
  *
- * Lock order: transport_lock, peer.lock, peers_lock.
+ * Lock order: transport_lock, peer.lock, peers_lock. ports_lock comes before the locks that a
+ * port's receive() takes.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
+#include <linux/dlm_manager.h>
 #include <linux/sched/mm.h>
 #include <linux/seq_file.h>
 #include <linux/slab.h>
@@ -13,7 +16,13 @@
 #include "peer.h"
 #include "transport.h"
 
-/* Protects all variables here. Changes of @peers also take peers_lock, which is for the senders. */
+static_assert(STREAM_MESSAGE_MAX >= DLM_MANAGER_MSG_MAX);
+
+/* Protects @ports, and is held while a port receives. */
+static DEFINE_MUTEX(ports_lock);
+static LIST_HEAD(ports);
+
+/* Protects the following. Changes of @peers also take peers_lock, which is for the senders. */
 static DEFINE_MUTEX(transport_lock);
 static DEFINE_SPINLOCK(peers_lock);
 static LIST_HEAD(peers);
@@ -63,6 +72,50 @@ void transport_send_msg(void *data)
 	else
 		kfree(msg);
 	spin_unlock_bh(&peers_lock);
+}
+
+void transport_port_send(struct transport_port *port, u32 nodeid, const void *data, size_t len)
+{
+	size_t name_size = strlen(port->name) + 1;
+	struct stream_msg *msg = stream_msg_alloc(name_size + len, GFP_NOIO | __GFP_NOFAIL);
+
+	msg->nodeid = nodeid;
+	msg->channel = STREAM_PORTS;
+	memcpy(msg->data, port->name, name_size);
+	memcpy(msg->data + name_size, data, len);
+	transport_send_msg(msg->data);
+}
+
+static void deliver_message(u32 nodeid, struct stream_msg *msg)
+{
+	const char *name = (const char *)msg->data;
+	struct transport_port *port;
+	size_t name_size;
+
+	if (msg->channel == STREAM_DLM) {
+		dlm_manager_receive(nodeid, msg->data, msg->len);
+		return;
+	}
+	name_size = strnlen(name, msg->len) + 1;
+	mutex_lock(&ports_lock);
+	list_for_each_entry(port, &ports, node)
+		if (name_size <= msg->len && !strcmp(port->name, name))
+			port->receive(port, nodeid, name + name_size, msg->len - name_size);
+	mutex_unlock(&ports_lock);
+}
+
+void transport_open_port(struct transport_port *port)
+{
+	mutex_lock(&ports_lock);
+	list_add_tail(&port->node, &ports);
+	mutex_unlock(&ports_lock);
+}
+
+void transport_close_port(struct transport_port *port)
+{
+	mutex_lock(&ports_lock);
+	list_del(&port->node);
+	mutex_unlock(&ports_lock);
 }
 
 /* Returns false if no connection was waiting. */
@@ -293,6 +346,7 @@ int transport_start(const struct vcs_listener *listener, u32 nodeid, u64 session
 					    0),
 		.delivery_queue = alloc_ordered_workqueue("vcs_dlm_deliver",
 							  WQ_MEM_RECLAIM | WQ_HIGHPRI),
+		.deliver = deliver_message,
 	};
 	acceptor.queue = context.io_queue;
 	INIT_WORK(&acceptor.work, accept_connections);

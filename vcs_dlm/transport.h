@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Carries the DLM's messages to and from all peers. */
+/* Carries the messages of the DLM and of the ports to and from all peers. */
 #ifndef VCS_DLM_TRANSPORT_H
 #define VCS_DLM_TRANSPORT_H
 
+#include <linux/list.h>
 #include <linux/vcs.h>
 
 struct seq_file;
@@ -14,6 +15,14 @@ struct workqueue_struct;
 struct transport_health {
 	u32 idlest;		/* the peer that has been idle for longest, or 0 */
 	unsigned int idle_ms;
+};
+
+/* Exchanges messages with the ports of the same name on the peers. */
+struct transport_port {
+	struct list_head node;
+	const char *name;
+	/* May sleep, but delays all other messages meanwhile. */
+	void (*receive)(struct transport_port *port, u32 nodeid, const void *data, size_t len);
 };
 
 /* @listener is a handle on the cluster, and must stay registered until transport_stop(). */
@@ -38,6 +47,12 @@ void transport_remove_departed(const struct vcs_change *change);
 bool transport_has_reached(u32 nodeid);
 /* See peer_idle_ms(). Returns 0 for a node that is not a peer. */
 unsigned int transport_idle_ms(u32 nodeid);
+
+void transport_open_port(struct transport_port *port);
+/* Waits for a running receive(). Later messages for the port are dropped. */
+void transport_close_port(struct transport_port *port);
+/* May sleep. Messages arrive once and in order, unless one of the two nodes departs. */
+void transport_port_send(struct transport_port *port, u32 nodeid, const void *data, size_t len);
 
 /* Operations of struct dlm_manager_ops */
 void *transport_new_msg(int nodeid, size_t len, gfp_t gfp);

@@ -14,6 +14,7 @@ from stack.gfs2 import MOUNT_POINT
 pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 FILE = f'{MOUNT_POINT}/held'
+IMAGES = 150
 
 
 def find_lock(node, kind, **process):
@@ -157,9 +158,10 @@ def test_posix_locks_work_across_mounts_and_failures(lab):
     first, second, third = lab.hosts.values()
     first.run(f'exec plocks compare {MOUNT_POINT}/random /tmp/random 500')
 
-    # These locks need more messages than may be in flight, and more than a page in /proc.
     holders = [spawn_until(first, f'plocks hold {MOUNT_POINT}/many 200', 'holds 200'),
-               spawn_until(third, f'plocks hold {FILE} 400', 'holds 400')]
+               spawn_until(third, f'plocks hold {FILE} 1', 'holds 1')]
+    # These need several messages for a new member, and more than a page in /proc.
+    spawn_until(third, f'plocks qemu {MOUNT_POINT}/image {IMAGES}', 'locked')
     filesystem.mount(2)
     pid = first.run('pidof plocks')
     assert first.run(f'exec plocks count {MOUNT_POINT}/many 201') == f'200 {pid}'
@@ -172,21 +174,68 @@ def test_posix_locks_work_across_mounts_and_failures(lab):
     wait_output(lab, waiter, 'locked')
 
     kill_jobs(waiter, holders[0])
-    lab.poll(lambda: second.run(f'exec plocks count {MOUNT_POINT}/many 200') == '0 0',
-             what='the release of the locks of a closed file')
+    assert second.run(f'exec plocks count {MOUNT_POINT}/many 200') == '0 0'
     kill_jobs(spawn_until(second, f'plocks hold {FILE} 1', 'holds 1'), interrupted)
 
     # vcs-guestd can learn what node 3 held, also after another recovery, until node 3 is back.
+    paths = ' '.join(f'image.{i}' for i in range(IMAGES))
+    inodes = first.run(f'cd {MOUNT_POINT} && stat -c %i {paths}').split()
+    rows = [f'3 {inode} {byte} {byte}' for inode in inodes for byte in (101, 201)]
+    expected, failed = ['node inode start end', *rows[1:], '3 end'], '/proc/fs/vcs_dlm/gfs.failed'
+    assert second.run(f'cat {failed}').splitlines() == expected
     filesystem.unmount(2)
-    inode, failed = first.run(f'stat -c %i {FILE}'), '/proc/fs/vcs_dlm/gfs.failed'
     for block_size in 100, 65536:
-        assert first.run(f'dd if={failed} bs={block_size} 2>/dev/null').splitlines() == [
-            'node inode start end', *(f'3 {inode} {2 * i} {2 * i}' for i in range(400)), '3 end']
+        assert first.run(f'dd if={failed} bs={block_size} 2>/dev/null').splitlines() == expected
     assert first.run('stat -c %a /proc/fs/vcs_dlm/gfs.*').split() == ['400', '400']
     assert not second.glob('/proc/fs/vcs_dlm/gfs.*')
     filesystem.rejoin(3)
     assert first.run(f'cat {failed}') == third.run(f'cat {failed}') == 'node inode start end'
     filesystem.finish(1, 3)
+
+
+def count_frames(lab):
+    return sum(lab.network.count(a, b)[0] for a in lab.nodeids for b in lab.nodeids if a != b)
+
+
+def lockbench(lab, arguments, nodeids):
+    """Return the longest time per call in microseconds, and the number of frames meanwhile."""
+    before = count_frames(lab)
+    outputs = lab.run_on_all(f'exec lockbench {arguments}', nodeids, 300)
+    result = (max(json.loads(text)['us_per_call'] for text in outputs.values()),
+              count_frames(lab) - before)
+    print(f'lockbench {arguments} on {nodeids}: {result[0]} us per call, {result[1]} frames')
+    return result
+
+
+@pytest.mark.lab(portable=False)
+def test_posix_locks_take_no_message_alone_and_one_hop_in_contention(lab):
+    filesystem = gfs2.Gfs2(Cluster(lab)).start()
+    virtual = lab.mode == 'virtual'
+    lab.hosts[2].run(f'touch {FILE}')
+
+    # The file has had another user. The frames are those of the first lock, and heartbeats.
+    lockbench(lab, f'pairs {FILE} 1', [1])
+    for arguments in f'pairs {FILE} 500', f'sqlite {FILE} 100', f'held {FILE} 100 10000':
+        time, frames = lockbench(lab, arguments, [2])
+        assert not virtual or (time < 1 and frames < 40), (arguments, time, frames)
+
+    for mode, nodeids in ('ping_pong', [1, 2, 3]), ('ping_pong', [1, 2]), ('mutex', [1, 2, 3]):
+        time, _ = lockbench(lab, f'{mode} {FILE} 60 $NODEID {len(nodeids)}', nodeids)
+        assert not virtual or 90 < time <= 135, (mode, nodeids, time)
+    filesystem.finish()
+
+
+@pytest.mark.slow
+def test_lock_list_names_a_node_that_does_not_answer(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start()
+    jobs = start_lock_holder(cluster[1], 'posix'), start_lock_waiter(cluster[2], 'posix')
+    lab.network.block_port(gfs2.DLM_PORT, (3, 1), (1, 3))
+    text = lab.hosts[1].run('exec vcsctl lock list 2>&1')
+    lab.network.heal()
+    assert 'gfs: node 3 does not answer' in text and 'node 2 (' in text, text
+    kill_jobs(*jobs)
+    filesystem.finish()
 
 
 @pytest.mark.release
@@ -197,7 +246,7 @@ def test_killed_lock_waiter_exits_at_once_and_its_process_keeps_other_locks(lab)
     holder = spawn_until(first, f'plocks hold {FILE} 1', 'holds 1')
     waiter = start_lock_waiter(cluster[2], 'posix')
 
-    # execve() kills the waiting thread, whose cancel request cannot be delivered without quorum.
+    # execve() kills the waiting thread, which must not wait for the other nodes.
     lab.network.partition([1], [2], [3])
     waiter.kill(signal.SIGUSR2)
     lab.wait_until(lambda: 'replaced' in waiter.text(), 0.5, 'the waiting thread to exit')

@@ -234,7 +234,7 @@ def dlm_port_blocked_without_dlmd(site):
 def corosyncd_killed(site):
     site.lab.power.set_mode('failing')
     site.cluster[3].daemon.kill()
-    site.start_writer(1, 'posix', '-p', pause_ms=20)
+    site.start_writer(1, 'image', '-i', pause_ms=20)
 
 
 @fault('fence:3|provider|quorum|heartbeat:3|read:3|listeners', providers=['userbridge'],

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Plays lockd and nfsd against the POSIX locks of vcs_dlm and the real VFS. A work item stands in
- * for the group, and delivers each message to its sender.
+ * for the group, and for a second node that answers each ask.
  */
 #include <linux/anon_inodes.h>
 #include <linux/file.h>
@@ -22,29 +22,72 @@ static struct world {
 	struct plocks plocks;
 	struct file *file;
 	struct delayed_work delivery;
-	struct ls_message queue[QUEUE_SIZE];
-	unsigned int nr_sent, nr_delivered;
+	struct plock_msg asks[QUEUE_SIZE];
+	unsigned int nr_asks, nr_answered;
+	struct plock_msg open_ask;	/* the type is 0 if there is none */
+	bool remote_has_lock;
+	size_t image_bytes;		/* sent to the group, and not yet delivered */
 	int owner_refs;		/* its address is the lock owner */
 	int granted;		/* the result that lm_grant() has received */
 	int grant_error;	/* what it returns */
 } *world;
 
+static const struct plock remote_lock = {
+	.number = NUMBER, .end = 9, .nodeid = REMOTE, .pid = 99, .exclusive = true,
+};
+
 int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
 		      size_t len)
 {
-	if (world->nr_sent - world->nr_delivered == QUEUE_SIZE)
-		return -EAGAIN;
-	memcpy(&world->queue[world->nr_sent++ % QUEUE_SIZE], data, len);
+	world->image_bytes += len;
 	schedule_delayed_work(&world->delivery, HZ / 10);
 	return 0;
 }
 
+void transport_open_port(struct transport_port *port)
+{
+}
+
+void transport_close_port(struct transport_port *port)
+{
+}
+
+unsigned int transport_idle_ms(u32 nodeid)
+{
+	return 0;
+}
+
+void transport_port_send(struct transport_port *port, u32 nodeid, const void *data, size_t len)
+{
+	plock_msg_decode(&world->asks[world->nr_asks++ % QUEUE_SIZE], data, len);
+	schedule_delayed_work(&world->delivery, HZ / 10);
+}
+
+static void answer(struct plock_msg msg)
+{
+	bool is_busy = world->remote_has_lock && plock_conflicts(&remote_lock, &msg.request);
+	struct plock_wire_msg wire;
+
+	if (msg.type == PLOCK_MSG_WITHDRAW)
+		world->open_ask.type = 0;
+	if (msg.type != PLOCK_MSG_ASK)
+		return;
+	if (is_busy && msg.request.wait)
+		world->open_ask = msg;
+	msg.type = is_busy ? PLOCK_MSG_BUSY : PLOCK_MSG_PERMIT;
+	msg.blocker = remote_lock;
+	plock_msg_encode(&wire, &msg);
+	world->plocks.port.receive(&world->plocks.port, REMOTE, &wire, sizeof(wire));
+}
+
 static void deliver_messages(struct work_struct *work)
 {
-	for (; world->nr_delivered != world->nr_sent; world->nr_delivered++)
-		plocks_receive_msg(&world->plocks, LOCAL,
-				   &world->queue[world->nr_delivered % QUEUE_SIZE],
-				   ls_message_size(1));
+	size_t len = xchg(&world->image_bytes, 0);
+
+	while (world->nr_answered != world->nr_asks)
+		answer(world->asks[world->nr_answered++ % QUEUE_SIZE]);
+	if (len)
+		plocks_receive_group_msg(&world->plocks, LOCAL, NULL, len);
 }
 
 static void settle(void)
@@ -52,15 +95,27 @@ static void settle(void)
 	flush_delayed_work(&world->delivery);
 }
 
-/* The remote node locks or unlocks bytes 0 to 9. */
-static void remote_request(struct kunit *test, enum ls_message_type type)
+static void remote_unlock(void)
 {
-	const struct plock lock = { .number = NUMBER, .end = 9, .pid = 99, .exclusive = true };
-	struct ls_message *message = test_alloc(test, sizeof(*message));
+	settle();
+	world->remote_has_lock = false;
+	answer(world->open_ask);
+	world->open_ask.type = 0;
+}
 
-	message->type = cpu_to_le64(type);
-	ls_message_set_lock(message, 0, &lock);
-	plocks_receive_msg(&world->plocks, REMOTE, message, ls_message_size(1));
+static void recover(void)
+{
+	static const struct vcs_group_member members[] = {
+		{ .nodeid = LOCAL }, { .nodeid = REMOTE },
+	};
+	const struct vcs_change change = {
+		.id.seq = world->plocks.epoch + 1,
+		.members = members, .local = members, .nr_members = ARRAY_SIZE(members),
+	};
+
+	plocks_suspend(&world->plocks);
+	plocks_begin_recovery(&world->plocks, &change);
+	plocks_finish_recovery(&world->plocks);
 }
 
 static fl_owner_t get_owner(fl_owner_t owner)
@@ -129,7 +184,7 @@ static void expect_locks(struct kunit *test, int nr)
 
 static void wait_behind_remote_lock(struct kunit *test)
 {
-	remote_request(test, LS_MSG_LOCK);
+	world->remote_has_lock = true;
 	KUNIT_ASSERT_EQ(test, request(&lockd, F_SETLK, F_WRLCK, FL_SLEEP, 5, 20),
 			FILE_LOCK_DEFERRED);
 	settle();
@@ -152,7 +207,8 @@ static int world_init(struct kunit *test)
 		return PTR_ERR(world->file);
 	INIT_DELAYED_WORK(&world->delivery, deliver_messages);
 	plocks_init(&world->plocks, NULL, "kunit", LOCAL);
-	plocks_finish_recovery(&world->plocks);
+	plocks_set_quorate(&world->plocks, true);
+	recover();
 	return 0;
 }
 
@@ -168,7 +224,7 @@ static void world_exit(struct kunit *test)
 
 static void only_blocking_request_of_lockd_is_deferred_test(struct kunit *test)
 {
-	remote_request(test, LS_MSG_LOCK);
+	world->remote_has_lock = true;
 	KUNIT_EXPECT_EQ(test, request(&lockd, F_SETLK, F_WRLCK, 0, 5, 20), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, request(&nfsd, F_SETLK, F_WRLCK, FL_SLEEP, 5, 20), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, request(&lockd, F_SETLK, F_WRLCK, 0, 10, 20), 0);
@@ -181,10 +237,8 @@ static void only_blocking_request_of_lockd_is_deferred_test(struct kunit *test)
 static void deferred_request_is_granted_after_a_recovery_test(struct kunit *test)
 {
 	wait_behind_remote_lock(test);
-	plocks_suspend(&world->plocks);
-	plocks_finish_recovery(&world->plocks);
-	settle();
-	remote_request(test, LS_MSG_UNLOCK);
+	recover();
+	remote_unlock();
 	KUNIT_EXPECT_EQ(test, world->granted, 0);
 	expect_locks(test, 1);
 }
@@ -194,21 +248,21 @@ static void cancel_keeps_the_other_locks_of_the_owner_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, request(&lockd, F_SETLK, F_RDLCK, 0, 15, 15), 0);
 	wait_behind_remote_lock(test);
 	KUNIT_EXPECT_EQ(test, cancel(), 0);
-	remote_request(test, LS_MSG_UNLOCK);
+	remote_unlock();
 	KUNIT_EXPECT_EQ(test, world->granted, NOT_CALLED);
 	expect_locks(test, 1);
 }
 
 static void cancel_overrides_a_grant_test(struct kunit *test)
 {
-	/* The request is still in flight, and will be granted at once. */
+	/* The permit is about to arrive. */
 	KUNIT_ASSERT_EQ(test, request(&lockd, F_SETLK, F_WRLCK, FL_SLEEP, 5, 20),
 			FILE_LOCK_DEFERRED);
 	KUNIT_EXPECT_EQ(test, cancel(), 0);
 	expect_locks(test, 0);
 
 	wait_behind_remote_lock(test);
-	remote_request(test, LS_MSG_UNLOCK);
+	remote_unlock();
 	KUNIT_EXPECT_EQ(test, world->granted, 0);
 	KUNIT_EXPECT_EQ(test, cancel(), 0);
 	expect_locks(test, 0);
@@ -218,7 +272,7 @@ static void grant_that_lockd_refuses_is_undone_test(struct kunit *test)
 {
 	wait_behind_remote_lock(test);
 	world->grant_error = -ENOENT;
-	remote_request(test, LS_MSG_UNLOCK);
+	remote_unlock();
 	expect_locks(test, 0);
 }
 
@@ -230,11 +284,37 @@ static void shutdown_fails_a_deferred_request_test(struct kunit *test)
 	expect_locks(test, 0);
 }
 
+static void nothing_is_granted_without_quorum_test(struct kunit *test)
+{
+	plocks_set_quorate(&world->plocks, false);
+	KUNIT_ASSERT_EQ(test, request(&lockd, F_SETLK, F_WRLCK, FL_SLEEP, 5, 20),
+			FILE_LOCK_DEFERRED);
+	settle();
+	KUNIT_EXPECT_EQ(test, world->granted, NOT_CALLED);
+	plocks_set_quorate(&world->plocks, true);
+	expect_locks(test, 1);
+	KUNIT_EXPECT_EQ(test, world->granted, 0);
+}
+
+static void only_image_locks_wait_for_the_group_test(struct kunit *test)
+{
+	const struct image_locks *images = &world->plocks.images;
+
+	KUNIT_EXPECT_EQ(test, request(NULL, F_SETLK, F_RDLCK, 0, 0, OFFSET_MAX), 0);
+	KUNIT_EXPECT_EQ(test, request(NULL, F_SETLK, F_WRLCK, 0, 101, 101), 0);
+	KUNIT_EXPECT_EQ(test, request(NULL, F_SETLK, F_RDLCK, 0, 100, 100), 0);
+	KUNIT_EXPECT_EQ(test, images->nr_changed, 0);
+	KUNIT_EXPECT_EQ(test, request(NULL, F_SETLK, F_RDLCK, 0, 101, 101), 0);
+	KUNIT_EXPECT_EQ(test, images->nr_delivered, 1);
+	KUNIT_EXPECT_EQ(test, request(NULL, F_SETLK, F_UNLCK, 0, 90, 110), 0);
+	KUNIT_EXPECT_EQ(test, images->nr_delivered, 2);
+}
+
 static void reported_conflict_has_no_owner_to_release_test(struct kunit *test)
 {
 	struct file_lock fl;
 
-	remote_request(test, LS_MSG_LOCK);
+	world->remote_has_lock = true;
 	init_lock(&fl, &lockd, F_RDLCK, 0, 5, 20);
 	KUNIT_EXPECT_EQ(test, plocks_fcntl(&world->plocks, NUMBER, world->file, F_GETLK, &fl), 0);
 	KUNIT_EXPECT_TRUE(test, FL_FIELD(&fl, type) == F_WRLCK && FL_FIELD(&fl, pid) == -99 &&
@@ -279,6 +359,8 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(cancel_overrides_a_grant_test),
 	KUNIT_CASE(grant_that_lockd_refuses_is_undone_test),
 	KUNIT_CASE(shutdown_fails_a_deferred_request_test),
+	KUNIT_CASE(nothing_is_granted_without_quorum_test),
+	KUNIT_CASE(only_image_locks_wait_for_the_group_test),
 	KUNIT_CASE(reported_conflict_has_no_owner_to_release_test),
 	KUNIT_CASE(locks_of_a_user_are_limited_test),
 	KUNIT_CASE(locks_of_the_node_are_limited_test),

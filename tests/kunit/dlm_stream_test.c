@@ -64,6 +64,7 @@ static void send_message(struct kunit *test, struct end *end)
 	size_t i;
 
 	KUNIT_ASSERT_NOT_NULL(test, msg);
+	msg->channel = end->nr_sent % 3 ? STREAM_DLM : STREAM_PORTS;
 	for (i = 0; i < msg->len; i += 4)
 		memcpy(msg->data + i, &end->nr_sent, 4);
 	stream_queue(&end->stream, msg);
@@ -101,6 +102,7 @@ static void deliver(struct kunit *test, struct end *end)
 		KUNIT_ASSERT_EQ(test, (size_t)msg->len, message_len(++end->nr_delivered));
 		memcpy(&number, msg->data + msg->len - 4, 4);
 		KUNIT_ASSERT_EQ(test, number, end->nr_delivered);
+		KUNIT_ASSERT_EQ(test, (int)msg->channel, number % 3 ? STREAM_DLM : STREAM_PORTS);
 		end->stream.delivered = msg->seq;
 		list_del(&msg->node);
 		kfree(msg);

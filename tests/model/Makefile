@@ -77,7 +77,8 @@ listeners dlm guestd: %: $(out)/%
 
 $(out)/listeners: $(call objects,tests/model/listeners/*.c)
 $(out)/dlm: $(filter-out %/module.o,$(call objects,tests/model/dlm/*.c \
-	$(patsubst %,vcs_dlm/%.c,plock plock_msg plock_table))) | $(out)/dlm.so
+	$(patsubst %,vcs_dlm/%.c,plock plock_image plock_msg plock_queue plock_table))) | \
+	$(out)/dlm.so
 $(out)/dlm: link_flags := -Wl,--wrap=vcs_listener_send
 $(out)/guestd: $(call objects,tests/model/guestd/*.c \
 	$(patsubst %,tools/vcs-guestd/%.c,guest_list message node reconcile)) | $(out)/guestd.so

@@ -2,7 +2,8 @@
 /*
  * The POSIX locks that show which images a guest was using when its host failed. QEMU locks the
  * images of a running guest, and this daemon adds its own locks while a guest is paused. After a
- * host failure, vcs_dlm reports the locks that the failed host held.
+ * host failure, vcs_dlm reports the locks that the failed host held on the three bytes below, which
+ * vcs_dlm/plock_image.c lists too.
  */
 #include <fcntl.h>
 #include <stdint.h>

@@ -4,6 +4,7 @@
  *                                  through two open file descriptions; fail if a result differs
  * plocks hold FILE COUNT:          lock that many even bytes, or as many as allowed, and keep them
  * plocks count FILE COUNT:         print how many of those bytes are locked, and the last PID
+ * plocks qemu FILE COUNT:          lock FILE.0 and so on as QEMU does, and let FILE.0 be read only
  * plocks alarm FILE:               wait for the first byte until a signal arrives, and stay alive
  */
 #define _GNU_SOURCE
@@ -87,6 +88,24 @@ static void hold_locks(int fd, long count)
 	printf("holds %ld: %s\n", i - !!error, strerror(error));
 }
 
+static void lock_images(const char *prefix, long count)
+{
+	static const off_t bytes[] = { 100, 101, 201, 203 };
+	char path[256];
+
+	for (long i = 0; i < count; i++) {
+		snprintf(path, sizeof(path), "%s.%ld", prefix, i);
+		int fd = open_file(path);
+
+		for (size_t k = 0; k < sizeof(bytes) / sizeof(*bytes); k++)
+			if (lock_request(fd, F_OFD_SETLK, make_flock(F_RDLCK, bytes[k], 1)))
+				err(1, "%s", path);
+		if (!i && lock_request(fd, F_OFD_SETLK, make_flock(F_UNLCK, 101, 1)))
+			err(1, "%s", path);
+	}
+	puts("locked");
+}
+
 static void count_locked(int fd, long count)
 {
 	long locked = 0;
@@ -132,10 +151,12 @@ int main(int argc, char **argv)
 	}
 	if (argc == 4 && !strcmp(argv[1], "hold"))
 		hold_locks(open_file(argv[2]), atol(argv[3]));
+	else if (argc == 4 && !strcmp(argv[1], "qemu"))
+		lock_images(argv[2], atol(argv[3]));
 	else if (argc == 3 && !strcmp(argv[1], "alarm"))
 		wait_for_alarm(open_file(argv[2]));
 	else
-		errx(2, "usage: plocks compare|hold|count|alarm FILE...");
+		errx(2, "usage: plocks compare|hold|qemu|count|alarm FILE...");
 	for (;;)
 		pause();
 }

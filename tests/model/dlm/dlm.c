@@ -220,13 +220,14 @@ static struct mount *listener_to_mount(const struct vcs_listener *listener)
 static void tap_stop(struct vcs_listener *listener)
 {
 	task_random_delay();
-	reference_on_stop(listener_to_mount(listener));
 	listener_to_mount(listener)->real_ops->stop(listener);
+	listener_to_mount(listener)->is_running = false;
 }
 
 static void tap_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	task_random_delay();
+	listener_to_mount(listener)->has_snapshot_in_flight = false;
 	reference_on_start(listener_to_mount(listener), change);
 	listener_to_mount(listener)->real_ops->start(listener, change);
 }
@@ -240,6 +241,7 @@ static void tap_finish(struct vcs_listener *listener)
 	if (mount->state < LEAVING)
 		reference_on_finish(mount);
 	mount->has_finished = true;
+	mount->is_running = true;
 	mount->real_ops->finish(listener);
 }
 
@@ -247,10 +249,8 @@ static void tap_message(struct vcs_listener *listener, u32 nodeid, const void *d
 {
 	struct mount *mount = listener_to_mount(listener);
 
-	if (mount->state < LEAVING)
-		reference_on_message(mount, nodeid, data, len);
-	else
-		mount->real_ops->message(listener, nodeid, data, len);
+	mount->has_snapshot_in_flight &= nodeid != mount->node->nodeid;
+	mount->real_ops->message(listener, nodeid, data, len);
 }
 
 static struct mount *current_mount(void)
@@ -270,6 +270,8 @@ void __wrap_plocks_init(struct plocks *plocks, struct vcs_listener *listener, co
 	current_mount()->plocks = plocks;
 	current_mount()->listener = listener;
 	plocks_init(plocks, listener, name, local_nodeid);
+	if (random_chance(300))
+		plocks->queues.max_idle = 1;
 }
 
 int __wrap_vcs_register_listener(struct vcs_listener *listener)
@@ -296,15 +298,21 @@ void __wrap_vcs_unregister_listener(struct vcs_listener *listener)
 	vcs_unregister_listener(listener);
 }
 
-/* Only in a recovery, because programs.c assumes that close() otherwise takes no time. */
+/* A snapshot finds the queue full after each message. */
 int __wrap_vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id,
 			     const void *data, size_t len)
 {
-	int err = id.seq && random_chance(50) ? -ENOMEM :
-						__real_vcs_listener_send(listener, id, data, len);
+	if (random_chance(50))
+		return -ENOMEM;
+	if (id.seq && listener->ops->stop == tap_stop) {
+		struct mount *mount = listener_to_mount(listener);
 
-	model_cover("snapshot with a full queue", id.seq && err == -EAGAIN);
-	return err;
+		model_cover("snapshot with a full queue", mount->has_snapshot_in_flight);
+		if (mount->has_snapshot_in_flight)
+			return -EAGAIN;
+		mount->has_snapshot_in_flight = true;
+	}
+	return __real_vcs_listener_send(listener, id, data, len);
 }
 
 /* Mounts */

@@ -47,6 +47,8 @@ static void on_power_off(struct cluster_node *host)
 		if (!node->mounts[i])
 			continue;
 		node->mounts[i]->is_dead = true;
+		node->mounts[i]->vfs_at_death = node->mounts[i]->vfs;
+		reference_on_change(node->mounts[i]);
 		mount_stop(node->mounts[i]);
 	}
 	task_spawn(NULL, reboot_node, node);
@@ -90,6 +92,7 @@ static void boot_cluster(uint64_t seed)
 
 	cluster_start(&config, seed);
 	task_latency_ns = random_latency;
+	network_delay_ns = random_chance(300) ? US : random_chance(500) ? MS : 30 * MS;
 	for_each_node(node) {
 		node->host = &cluster_nodes[node - nodes];
 		node->nodeid = node->host->nodeid;
@@ -159,18 +162,14 @@ static bool all_have_got_locks(void)
 	return true;
 }
 
-/* Without requests in progress, each table has exactly the locks that the nodes' VFSs have. */
-static bool all_tables_match_the_vfs(void)
+static bool all_are_idle(void)
 {
 	for (unsigned int i = 0; i < MOUNTS; i++) {
-		const struct mount *mount = nth_mount(i);
+		const struct plocks *plocks = nth_mount(i)->plocks;
 
-		if (!RB_EMPTY_ROOT(&mount->plocks->requests) || mount->reference.nr_waiters)
+		if (!list_empty(&plocks->queues.busy) ||
+		    plocks->images.nr_delivered != plocks->images.nr_changed)
 			return false;
-		for (unsigned int k = 0; k < NODES; k++)
-			if (memcmp(&mount->reference.held[k], &nodes[k].mounts[mount->number]->vfs,
-				   sizeof(mount->vfs)))
-				return false;
 	}
 	return true;
 }
@@ -195,19 +194,6 @@ static void wait_until(bool (*condition)(void), const char *what)
 	}
 }
 
-static void check_usage(const struct mount *mount)
-{
-	const struct plock_table *table = &mount->plocks->table;
-	const struct plock *lock = NULL;
-	u32 nr = 0;
-
-	while ((lock = plock_table_next_local_lock(table, lock)))
-		nr++;
-	if (nr != table->usage ||
-	    nr != plock_table_user_usage(table, 0) + plock_table_user_usage(table, 1))
-		mount_fail(mount, "%u POSIX locks are charged as %u", nr, table->usage);
-}
-
 static void check_liveness(void)
 {
 	unsigned int i;
@@ -219,11 +205,12 @@ static void check_liveness(void)
 	wait_until(all_have_got_locks, "get POSIX locks");
 	programs_pause_ns = 0;
 	task_sleep(5 * SECOND);
-	wait_until(all_tables_match_the_vfs, "tables match the VFS");
-	for (i = 0; i < MOUNTS; i++) {
-		check_usage(nth_mount(i));
+	wait_until(all_are_idle, "requests have ended");
+	task_sleep(5 * SECOND);
+	for (i = 0; i < MOUNTS; i++)
+		reference_check_idle(nth_mount(i));
+	for (i = 0; i < MOUNTS; i++)
 		mount_stop(nth_mount(i));
-	}
 	wait_until(all_are_unmounted, "are unmounted");
 }
 
@@ -245,17 +232,17 @@ static void run_seed(uint64_t seed)
 
 /* Scripted cases */
 
-static void rival_stop(struct vcs_listener *listener)
+static void other_user_stop(struct vcs_listener *listener)
 {
 	vcs_listener_stopped(listener);
 }
 
-static void rival_start(struct vcs_listener *listener, const struct vcs_change *change)
+static void other_user_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	vcs_listener_done(listener, change->id, 0);
 }
 
-static void rival_ended(struct vcs_listener *listener, int error)
+static void other_user_ended(struct vcs_listener *listener, int error)
 {
 	model_fail("the other user of the lockspace has ended with error %d", error);
 }
@@ -264,7 +251,7 @@ static void rival_ended(struct vcs_listener *listener, int error)
 static void check_mount_is_refused(u64 seed, enum vcs_level level, u32 version)
 {
 	static const struct vcs_listener_ops ops = {
-		.stop = rival_stop, .start = rival_start, .ended = rival_ended,
+		.stop = other_user_stop, .start = other_user_start, .ended = other_user_ended,
 	};
 	struct vcs_listener other = {
 		.cluster = CLUSTER, .name = "dlm:data", .level = level, .version = version,
@@ -307,9 +294,9 @@ static bool setup(void)
 	static const char *const required[] = {
 		"power fence", "reboot by the core", "member has left", "member has failed",
 		"aborted recovery", "incompatible member", "snapshot with a full queue",
-		"mount without a connection", "killed mount", "grant to a waiter",
+		"mount without a connection", "killed mount", "blocked request",
 		"lock of a failed node", "close during a wait", "interrupted wait",
-		"killed request", "deferred grant", "cancel by lockd",
+		"killed request", "deferred grant", "cancel by lockd", "grant without a message",
 	};
 	struct node *node;
 

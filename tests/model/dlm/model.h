@@ -22,8 +22,8 @@
 #define OWNERS		3	/* on each mount; as with real addresses, all nodes use the same */
 #define LOCKD		(OWNERS - 1)
 #define THREADS		2	/* of each owner but lockd */
-/* On one more file, some mounts hold more locks than fit into the messages in flight. */
-#define BALLAST		160
+/* The owners of image locks, on one more file. Some mounts need several messages for them. */
+#define IMAGES		80
 
 enum mode { UNLOCKED, SHARED, EXCLUSIVE };
 
@@ -43,22 +43,8 @@ struct call {
 	bool is_done;
 	bool is_concurrent;	/* with another call of the owner on these bytes */
 	bool may_be_overridden;	/* that call may take effect after this one */
-	int expected;		/* from the reference: 0, -EAGAIN or -EINPROGRESS */
+	bool was_blocked, was_free;	/* at some instant during the call */
 	int granted;		/* from lm_grant() */
-};
-
-/* What the table of POSIX locks must contain. */
-struct reference {
-	struct byte_map held[NODES];
-	struct plock waiters[8 * NODES * OWNERS * THREADS];
-	unsigned int nr_waiters;
-	bool has_failed[NODES];
-	struct byte_map held_at_failure[NODES];
-	/* From the last start(): */
-	struct vcs_uuid uuid;
-	u64 seq;
-	bool is_member[NODES];
-	bool is_established[NODES];	/* a member since a finished recovery */
 };
 
 struct model_file {
@@ -91,6 +77,7 @@ struct mount {
 	const struct vcs_listener_ops *real_ops;
 	struct vcs_listener_ops ops;
 	bool has_finished;
+	bool is_running;	/* from before finish() until after stop() */
 
 	/* The DLM */
 	struct mutex recovery_lock;
@@ -103,14 +90,23 @@ struct mount {
 
 	/* POSIX locks */
 	struct plocks *plocks;
-	struct reference reference;
+	bool has_port;
+	bool has_snapshot_in_flight;
+	u64 nr_sent;				/* direct messages */
 	struct model_file files[FILES + 1];
 	struct byte_map vfs;
+	struct byte_map vfs_at_death;
 	struct byte_map believed;		/* what the programs may rely on */
 	struct call *calls[OWNERS][THREADS];
+	u32 closes_per_mille;
 	unsigned int nr_threads;
 	unsigned int nr_exited_threads;
 	u64 nr_locks;
+	/* For each owner, the image locks that the other members must and may know of: */
+	u8 images_held[IMAGES];
+	u8 images_possible[IMAGES];
+	struct mount *established[NODES];	/* the members at the last finish() */
+	struct mount *failed[NODES];		/* those whose image locks must be on record */
 };
 
 /* The entry points of a node's copy of vcs_dlm. */
@@ -143,6 +139,7 @@ struct node {
 		u64 heard_at;
 	} peers[NODES];
 	u64 blocked_until[NODES];
+	struct mutex ports_lock;	/* held while a port receives */
 };
 
 extern struct node nodes[NODES];
@@ -171,17 +168,23 @@ void mount_stop(struct mount *mount);
 bool nodes_are_connected(const struct node *a, const struct node *b);
 void check_members_are_peers(void);
 
+/* network.c */
+extern u64 network_delay_ns;	/* the longest usual delay of a direct message */
+extern unsigned int packets_in_flight[LOCKSPACES];
+
 /* programs.c */
 extern u64 programs_pause_ns;	/* the longest pause between two calls; 0 suspends the programs */
 extern u32 ballast_per_mille;
 void programs_run_until_unmount(struct mount *mount);
-/* Returns the call in progress that has made @request, or NULL. */
-struct call *programs_find_call(const struct mount *mount, const struct plock *request);
 
 /* reference.c */
-void reference_on_stop(struct mount *mount);
+bool map_blocks(const struct byte_map *map, const struct call *call, bool is_same_node);
+void reference_check_grant(const struct call *range);
+void reference_observe(struct call *call);
+void reference_on_change(const struct mount *changed);
+void reference_check_waiters(unsigned int number);
+void reference_check_idle(const struct mount *mount);
 void reference_on_start(struct mount *mount, const struct vcs_change *change);
 void reference_on_finish(struct mount *mount);
-void reference_on_message(struct mount *mount, u32 nodeid, const void *data, size_t len);
 
 #endif /* _MODEL_DLM_MODEL_H */

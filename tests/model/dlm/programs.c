@@ -30,20 +30,11 @@ void fput(struct file *file)
 	WARN_ON(--to_model_file(file)->refs < 0);
 }
 
-static bool map_blocks(const struct byte_map *map, const struct call *call, bool is_same_node)
-{
-	for (unsigned int owner = 0; owner < OWNERS; owner++)
-		for (unsigned int byte = call->first; byte <= call->last; byte++)
-			if ((!is_same_node || owner != call->owner) &&
-			    map->mode[call->file][owner][byte] + call->mode > 2 * SHARED)
-				return true;
-	return false;
-}
-
 int posix_lock_file(struct file *file, struct file_lock *fl, struct file_lock *conflict)
 {
 	struct mount *mount = to_model_file(file)->mount;
 	const struct call range = {
+		.mount = mount,
 		.file = to_model_file(file)->number,
 		.owner = (unsigned long)fl->fl_owner - 1,
 		.first = fl->fl_start,
@@ -52,32 +43,22 @@ int posix_lock_file(struct file *file, struct file_lock *fl, struct file_lock *c
 			fl->fl_type == F_RDLCK ? SHARED : EXCLUSIVE,
 	};
 	u8 *bytes;
-	bool found;
 
 	if (range.file == FILES)
 		return 0;
-	if (random_chance(20) && !mount->plocks->running)
+	if (random_chance(5))
 		return -ENOMEM;
-	if (map_blocks(&mount->vfs, &range, true))
-		mount_fail(mount, "the VFS refuses a POSIX lock that the table has granted");
+	if (range.mode)
+		reference_check_grant(&range);
 	bytes = &mount->vfs.mode[range.file][range.owner][range.first];
-	found = memchr_inv(bytes, UNLOCKED, range.last - range.first + 1);
+	if (!range.mode && !memchr_inv(bytes, UNLOCKED, range.last - range.first + 1))
+		mount_fail(mount, "the VFS lacks a POSIX lock that the table has");
 	memset(bytes, range.mode, range.last - range.first + 1);
-	return range.mode == UNLOCKED && !found ? -ENOENT : 0;
+	reference_on_change(mount);
+	return 0;
 }
 
 /* Calls */
-
-struct call *programs_find_call(const struct mount *mount, const struct plock *request)
-{
-	for (unsigned int i = 0; request->nodeid == mount->node->nodeid && i < THREADS; i++) {
-		struct call *call = mount->calls[request->owner - 1][i];
-
-		if (call && call->fl.fl_pid == request->pid)
-			return call;
-	}
-	return NULL;
-}
 
 /* Returns a node on which another owner relies on a lock that conflicts with @call, or NULL. */
 static const struct node *find_conflicting_node(const struct call *call)
@@ -114,12 +95,9 @@ static void begin_change(struct call *call)
 		call->is_concurrent = true;
 		other->is_concurrent = true;
 		call->may_be_overridden = true;
-		/* A request that is still blocked can only take effect after this close(). */
-		if ((call->fl.fl_flags & FL_CLOSE) && call->mount->plocks->running &&
-		    find_conflicting_node(other))
-			model_cover("close during a wait", 1);
-		else
-			other->may_be_overridden = true;
+		other->may_be_overridden = true;
+		model_cover("close during a wait",
+			    (call->fl.fl_flags & FL_CLOSE) && find_conflicting_node(other));
 	}
 }
 
@@ -179,10 +157,14 @@ static void run_call(void *arg)
 {
 	struct call *call = arg;
 	struct mount *mount = call->mount;
+	u64 nr_sent = mount->nr_sent;
 	u8 before[BYTES];
 	int ret;
 
 	call->task = task_current();
+	call->was_blocked = false;
+	call->was_free = false;
+	reference_observe(call);
 	memcpy(before, mount->vfs.mode[call->file][call->owner], BYTES);
 	if (call->cmd != F_GETLK)
 		begin_change(call);
@@ -195,13 +177,19 @@ static void run_call(void *arg)
 	mount_log(mount, "pid %d: result %d", call->fl.fl_pid, ret);
 	model_cover("interrupted wait", ret == -ERESTARTSYS);
 	model_cover("killed request", ret == -EINTR && call->owner != LOCKD);
+	model_cover("grant without a message", call->mode && !ret && nr_sent == mount->nr_sent &&
+		    mount->plocks->queues.nr_peers);
 
-	if (call->mode && (!ret || ret == -EAGAIN) && ret != call->expected)
-		mount_fail(mount, "a request returns %d instead of %d", ret, call->expected);
+	if (!mount->is_dead &&
+	    (ret == -EAGAIN ? !call->was_blocked || call->fl.fl_flags & FL_SLEEP :
+			      !ret && call->mode && !call->was_free))
+		mount_fail(mount, "pid %d: a request for a POSIX lock wrongly returns %d",
+			   call->fl.fl_pid, ret);
 	if (ret && ret != -EAGAIN && !task_pending_signal() && !mount->node->has_fault)
 		mount_fail(mount, "a request fails with error %d", ret);
 	if (call->cmd != F_GETLK && !mount->is_dead)
 		end_change(call, ret, before);
+	reference_check_waiters(mount->number);
 	call->task = NULL;
 	call->is_done = true;
 	task_wake(call);
@@ -224,9 +212,9 @@ static struct call random_call(struct mount *mount, unsigned int owner)
 	static const struct lock_manager_operations lockd_ops = { .lm_grant = lockd_grant };
 	struct call call = {
 		.mount = mount, .owner = owner, .file = random_below(FILES), .cmd = F_SETLK,
-		.last = BYTES - 1, .expected = -EINPROGRESS, .granted = FILE_LOCK_DEFERRED,
+		.last = BYTES - 1, .granted = FILE_LOCK_DEFERRED,
 	};
-	bool closes = random_chance(400);
+	bool closes = random_chance(mount->closes_per_mille);
 
 	if (!closes) {
 		call.first = random_below(BYTES);
@@ -273,27 +261,74 @@ static void run_thread(void *arg)
 	task_wake(&mount->nr_exited_threads);
 }
 
+/* Lock or unlock one of QEMU's bytes, or close the file. */
+static void change_image_lock(struct mount *mount, unsigned int owner, enum mode mode, bool closes)
+{
+	unsigned int index = random_below(IMAGE_BYTES);
+	u8 bytes = closes ? BIT(IMAGE_BYTES) - 1 : BIT(index);
+	struct file_lock fl = make_file_lock(mount, FILES, owner, mode,
+					     closes ? 0 : image_offsets[index],
+					     closes ? OFFSET_MAX : image_offsets[index]);
+	bool was_held = mount->images_held[owner] & bytes;
+
+	if (mount->is_dead)
+		return;
+	fl.fl_flags |= closes ? FL_CLOSE : 0;
+	if (mode)
+		mount->images_possible[owner] |= bytes;
+	else
+		mount->images_held[owner] &= ~bytes;
+	if (run_fcntl(mount, F_SETLK, fl) || mount->is_dead || closes)
+		return;
+	if (mode)
+		mount->images_held[owner] |= bytes;
+	else if (was_held)
+		mount->images_possible[owner] &= ~bytes;
+}
+
+static void run_qemu(void *arg)
+{
+	struct mount *mount = arg;
+	bool has_ballast = random_chance(ballast_per_mille);
+
+	for (unsigned int i = 0; has_ballast && i < IMAGES && !mount->wants_unmount; i++)
+		change_image_lock(mount, i, SHARED, false);
+	while (!mount->wants_unmount) {
+		bool locks = random_chance(500);
+
+		task_sleep(random_below(random_chance(500) ? MS : 2 * SECOND));
+		if (programs_pause_ns)
+			change_image_lock(mount, random_below(2), locks ? SHARED : UNLOCKED,
+					  !locks && random_chance(200));
+	}
+	mount->nr_exited_threads++;
+	task_wake(&mount->nr_exited_threads);
+}
+
 void programs_run_until_unmount(struct mount *mount)
 {
 	const unsigned int nr_threads = LOCKD * THREADS + 1;
-	bool has_ballast = random_chance(ballast_per_mille);
 
+	/* A node that keeps its files closed gives promises. */
+	mount->closes_per_mille = random_chance(500) ? 400 : 800;
 	for (unsigned int i = 0; i <= FILES; i++)
 		mount->files[i] = (struct model_file){ .mount = mount, .number = i };
-	for (unsigned int i = 0; has_ballast && i < BALLAST && !mount->wants_unmount; i++)
-		run_fcntl(mount, F_SETLK, make_file_lock(mount, FILES, 0, SHARED, 2 * i, 2 * i));
+	task_spawn_kernel("qemu", run_qemu, mount);
 	for (unsigned int i = 0; i < nr_threads; i++)
 		task_spawn_kernel("thread", run_thread, mount);
-	wait_event(mount->nr_exited_threads, mount->nr_exited_threads == nr_threads);
+	wait_event(mount->nr_exited_threads, mount->nr_exited_threads == nr_threads + 1);
 
 	mount->believed = (struct byte_map){};
-	for (unsigned int i = 0; i < (FILES + 1) * OWNERS; i++) {
-		struct file_lock fl = make_file_lock(mount, i / OWNERS, i % OWNERS, UNLOCKED, 0,
+	if (!mount->is_dead)
+		memset(mount->images_held, 0, sizeof(mount->images_held));
+	for (unsigned int i = 0; i < FILES * OWNERS + IMAGES; i++) {
+		unsigned int file = min(i / OWNERS, FILES);
+		struct file_lock fl = make_file_lock(mount, file, i - file * OWNERS, UNLOCKED, 0,
 						     OFFSET_MAX);
 
 		fl.fl_flags |= FL_CLOSE;
 		run_fcntl(mount, F_SETLK, fl);
 	}
-	if (memchr_inv(&mount->vfs, UNLOCKED, sizeof(mount->vfs)))
-		mount_fail(mount, "the VFS has a POSIX lock after all files were closed");
+	if (memchr_inv(&mount->vfs, UNLOCKED, sizeof(mount->vfs)) || mount->plocks->table.usage)
+		mount_fail(mount, "a POSIX lock remains after all files were closed");
 }

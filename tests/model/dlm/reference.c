@@ -1,244 +1,220 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* POSIX locks as a plain map of bytes, with which each member's table is compared (K4). */
+/*
+ * The POSIX locks of all nodes must behave like those of one local filesystem (safety.rst, K4).
+ * That filesystem is the union of the nodes' VFSs, which are plain maps of bytes:
+ *
+ * - No lock is granted against it. A failed node's locks count until the DLM has recovered.
+ * - A refusal, and each result of F_GETLK, was true at some instant during the call.
+ * - Whenever no message is on its way, each pending request has a conflict.
+ */
 #include "model.h"
 
-/* The locks after a recovery, as the first member to finish it saw them. */
-struct outcome {
-	struct list_head list;
-	unsigned int number;
-	struct vcs_uuid uuid;
-	u64 seq;
-	struct byte_map held[NODES];
-	unsigned int ballast[NODES];
-};
-
-static LIST_HEAD(outcomes);
-
-#define for_each_byte(byte, lock) \
-	for (u64 byte = (lock)->start; byte <= min((lock)->end, BYTES - 1ULL); byte++)
-
-static void map_set(struct byte_map *map, const struct plock *lock, enum mode mode)
+bool map_blocks(const struct byte_map *map, const struct call *call, bool is_same_node)
 {
-	for_each_byte(byte, lock)
-		map->mode[lock->number][lock->owner - 1][byte] = mode;
-}
-
-static enum mode lock_mode(const struct plock *lock)
-{
-	return !lock ? UNLOCKED : lock->exclusive ? EXCLUSIVE : SHARED;
-}
-
-static bool is_blocked(const struct reference *ref, const struct plock *lock)
-{
-	for (unsigned int i = 0; i < NODES * OWNERS; i++) {
-		const u8 *mode = ref->held[i / OWNERS].mode[lock->number][i % OWNERS];
-
-		if (i / OWNERS == lock->nodeid - 1 && i % OWNERS == lock->owner - 1)
-			continue;
-		for_each_byte(byte, lock)
-			if (mode[byte] + lock_mode(lock) > 2 * SHARED)
+	for (unsigned int owner = 0; owner < OWNERS; owner++)
+		for (unsigned int byte = call->first; byte <= call->last; byte++)
+			if ((!is_same_node || owner != call->owner) &&
+			    map->mode[call->file][owner][byte] + call->mode > 2 * SHARED)
 				return true;
+	return false;
+}
+
+static bool is_blocked(const struct call *call)
+{
+	const struct mount *other;
+	const struct node *node;
+
+	for_each_node(node) {
+		other = live_mount(node, call->mount);
+		if (other && map_blocks(&other->vfs, call, other == call->mount))
+			return true;
 	}
 	return false;
 }
 
-static void expect_result(struct mount *mount, const struct plock *request, int result)
+void reference_check_grant(const struct call *range)
 {
-	struct call *call = programs_find_call(mount, request);
+	const struct mount *mount = range->mount, *other;
 
-	if (call)
-		call->expected = result;
-}
-
-static void remove_waiter(struct reference *ref, unsigned int index)
-{
-	memmove(&ref->waiters[index], &ref->waiters[index + 1],
-		(--ref->nr_waiters - index) * sizeof(*ref->waiters));
-}
-
-static void grant(struct mount *mount, const struct plock *lock)
-{
-	map_set(&mount->reference.held[lock->nodeid - 1], lock, lock_mode(lock));
-	expect_result(mount, lock, 0);
-}
-
-/* In order of arrival, and again for as long as that grants any. */
-static void grant_waiters(struct mount *mount)
-{
-	struct reference *ref = &mount->reference;
-	unsigned int before, i;
-
-	do {
-		before = ref->nr_waiters;
-		for (i = 0; i < ref->nr_waiters;) {
-			if (is_blocked(ref, &ref->waiters[i])) {
-				i++;
-				continue;
-			}
-			model_cover("grant to a waiter", 1);
-			grant(mount, &ref->waiters[i]);
-			remove_waiter(ref, i);
-		}
-	} while (ref->nr_waiters != before);
-}
-
-static void apply_request(struct mount *mount, int type, const struct plock *lock)
-{
-	struct reference *ref = &mount->reference;
-	bool blocked = is_blocked(ref, lock);
-
-	if (type == LS_MSG_UNLOCK) {
-		map_set(&ref->held[lock->nodeid - 1], lock, UNLOCKED);
-	} else if (type == LS_MSG_CANCEL) {
-		for (unsigned int i = 0; i < ref->nr_waiters; i++)
-			if (ref->waiters[i].nodeid == lock->nodeid &&
-			    ref->waiters[i].id == lock->id)
-				remove_waiter(ref, i);
-	} else if (type == LS_MSG_GET || (blocked && !lock->wait)) {
-		expect_result(mount, lock, blocked ? -EAGAIN : 0);
-	} else if (blocked) {
-		WARN_ON(ref->nr_waiters == ARRAY_SIZE(ref->waiters));
-		ref->waiters[ref->nr_waiters++] = *lock;
-		expect_result(mount, lock, -EINPROGRESS);
-	} else {
-		grant(mount, lock);
+	if (mount->is_dead)
+		return;
+	if (is_blocked(range))
+		mount_fail(mount, "a POSIX lock has two owners");
+	for (unsigned int i = 0; i < NODES; i++) {
+		other = mount->recovered_mounts[i];
+		if (other && other->is_dead && map_blocks(&other->vfs_at_death, range, false))
+			mount_fail(mount, "a POSIX lock of node %u is granted before the recovery",
+				   i + 1);
 	}
-	grant_waiters(mount);
+	if (!mount->is_running)
+		mount_fail(mount, "a POSIX lock is granted during a recovery");
 }
 
-static enum mode table_mode(const struct mount *mount, u32 nodeid, u64 file, u64 owner, u64 byte)
+void reference_observe(struct call *call)
 {
-	const struct plock range = {
-		.number = file, .owner = owner + 1, .start = byte, .end = byte, .nodeid = nodeid,
-	};
-
-	return lock_mode(plock_table_find_owner_lock(&mount->plocks->table, &range));
+	*(is_blocked(call) ? &call->was_blocked : &call->was_free) = true;
 }
 
-static void read_table(const struct mount *mount, u64 file, struct byte_map held[NODES])
+void reference_on_change(const struct mount *changed)
 {
-	for (u32 i = 0; i < NODES; i++)
-		for (u64 owner = 0; owner < OWNERS; owner++)
-			for (u64 byte = 0; byte < BYTES; byte++)
-				held[i].mode[file][owner][byte] =
-					table_mode(mount, i + 1, file, owner, byte);
-}
+	const struct mount *mount;
+	const struct node *node;
 
-static void compare_table(const struct mount *mount, u64 file)
-{
-	const struct reference *ref = &mount->reference;
-	const struct plock_record *waiter = plock_record_seek(&mount->plocks->table.waiters, 0, 0);
-	struct byte_map held[NODES];
-	unsigned int nr_waiters = 0;
-
-	memcpy(held, ref->held, sizeof(held));
-	read_table(mount, file, held);
-	for (; waiter; waiter = plock_record_next(waiter))
-		nr_waiters++;
-	if (memcmp(held, ref->held, sizeof(held)) || nr_waiters != ref->nr_waiters)
-		mount_fail(mount, "the POSIX locks of file %llu differ from the reference", file);
-}
-
-static void compare_failure_records(const struct mount *mount)
-{
-	const struct plock_record *record = plock_record_seek(&mount->plocks->table.failed, 0, 0);
-	const struct reference *ref = &mount->reference;
-	struct byte_map held[NODES] = {};
-	bool has_failed[NODES] = {};
-
-	for (; record; record = plock_record_next(record)) {
-		const struct plock *lock = &record->lock;
-
-		model_cover("lock of a failed node", lock->number < FILES);
-		if (lock->number == PLOCK_END_OF_NODE)
-			has_failed[lock->nodeid - 1] = true;
-		else if (lock->number < FILES)
-			map_set(&held[lock->nodeid - 1], lock, lock_mode(lock));
+	for_each_node(node) {
+		mount = live_mount(node, changed);
+		for (unsigned int i = 0; mount && i < OWNERS * THREADS; i++)
+			if (mount->calls[i / THREADS][i % THREADS])
+				reference_observe(mount->calls[i / THREADS][i % THREADS]);
 	}
-	if (memcmp(held, ref->held_at_failure, sizeof(held)) ||
-	    memcmp(has_failed, ref->has_failed, sizeof(has_failed)))
-		mount_fail(mount, "the locks of the failed nodes differ from the reference");
 }
 
-void reference_on_message(struct mount *mount, u32 nodeid, const void *data, size_t len)
-{
-	unsigned int nr_locks;
-	int type = ls_message_parse(data, len, false, &nr_locks);
-	struct plock lock = { .number = FILES };
+/* Waiters */
 
-	if (type > 0)
-		ls_message_get_lock(data, 0, nodeid, &lock);
-	if (lock.number < FILES)
-		apply_request(mount, type, &lock);
-	mount->real_ops->message(mount->listener, nodeid, data, len);
-	if (lock.number < FILES)
-		compare_table(mount, lock.number);
+static const struct plocks *settled_plocks(u32 nodeid, unsigned int number)
+{
+	const struct mount *mount = nodes[nodeid - 1].mounts[number];
+
+	return mount && !mount->is_dead && mount->state == MOUNTED &&
+	       mount->plocks->queues.may_grant && !mount->plocks->lock.owner ? mount->plocks : NULL;
 }
 
-void reference_on_stop(struct mount *mount)
+static bool all_members_are_settled(const struct plocks *plocks, unsigned int number)
 {
-	mount->reference.nr_waiters = 0;
+	for (unsigned int i = 0; i < plocks->queues.nr_peers; i++) {
+		const struct plocks *peer = settled_plocks(plocks->queues.peers[i].nodeid, number);
+
+		if (!peer || peer->epoch != plocks->epoch)
+			return false;
+	}
+	return true;
+}
+
+static bool is_held(const struct plock *lock, unsigned int number)
+{
+	const struct byte_map *vfs = &nodes[lock->nodeid - 1].mounts[number]->vfs;
+
+	for (u64 byte = lock->start; byte <= min(lock->end, BYTES - 1ULL); byte++)
+		if (vfs->mode[lock->number][lock->owner - 1][byte] !=
+		    (lock->exclusive ? EXCLUSIVE : SHARED))
+			return false;
+	return true;
+}
+
+static bool is_pending(const struct plock *lock, unsigned int number)
+{
+	const struct plocks *plocks = settled_plocks(lock->nodeid, number);
+	const struct plock_queue *queue = plock_queue_find(&plocks->queues, lock->number);
+	const struct plock_request *request;
+
+	if (queue)
+		list_for_each_entry(request, &queue->requests, node)
+			if (!plock_cmp_age(&request->lock, lock))
+				return true;
+	return false;
+}
+
+static void check_queue(const struct mount *mount, const struct plock_queue *queue)
+{
+	const struct plock_request *request;
+
+	list_for_each_entry(request, &queue->requests, node) {
+		if (!is_pending(&request->lock, mount->number))
+			mount_fail(mount, "the ask for a POSIX lock has outlived its request");
+		if (request->lock.nodeid != mount->node->nodeid)
+			continue;
+		model_cover("blocked request", 1);
+		if (!request->lock.wait || !request->is_blocked ||
+		    !plock_conflicts(&request->lock, &request->blocker) ||
+		    !is_held(&request->blocker, mount->number))
+			mount_fail(mount, "pid %d waits for a POSIX lock that nobody holds",
+				   request->lock.pid);
+	}
+}
+
+void reference_check_waiters(unsigned int number)
+{
+	const struct plock_queue *queue;
+	const struct plocks *plocks;
+	const struct node *node;
+
+	if (packets_in_flight[number])
+		return;
+	for_each_node(node) {
+		plocks = settled_plocks(node->nodeid, number);
+		if (!plocks || !all_members_are_settled(plocks, number))
+			continue;
+		list_for_each_entry(queue, &plocks->queues.busy, node)
+			check_queue(node->mounts[number], queue);
+		if (plocks->queues.nr_idle > plocks->queues.max_idle)
+			mount_fail(node->mounts[number], "too many idle files are kept");
+	}
+}
+
+/* Image locks */
+
+static void check_images(const struct mount *mount, const struct list_head *locks,
+			 const struct mount *holder)
+{
+	const struct image_lock *lock;
+	u8 known[IMAGES] = {};
+
+	list_for_each_entry(lock, locks, node)
+		if (lock->nodeid == holder->node->nodeid)
+			known[lock->owner - 1] = lock->bytes;
+	for (unsigned int i = 0; i < IMAGES; i++) {
+		model_cover("lock of a failed node", holder->is_dead && known[i]);
+		if (holder->images_held[i] & ~known[i] || known[i] & ~holder->images_possible[i])
+			mount_fail(mount, "the image locks of node %u are wrong",
+				   holder->node->nodeid);
+	}
 }
 
 void reference_on_start(struct mount *mount, const struct vcs_change *change)
 {
-	struct reference *ref = &mount->reference;
-	u32 i, index;
+	for (u32 i = 0; i < change->nr_failed; i++) {
+		u32 index = change->failed[i].nodeid - 1;
 
-	ref->uuid = change->uuid;
-	ref->seq = change->id.seq;
-	for (i = 0; i < change->nr_failed; i++) {
-		index = change->failed[i].nodeid - 1;
-		if (!mount->has_finished || !ref->is_established[index])
-			continue;
-		ref->has_failed[index] = true;
-		ref->held_at_failure[index] = ref->held[index];
+		if (mount->established[index] && !change->failed[i].joined)
+			mount->failed[index] = mount->established[index];
 	}
-	memset(ref->is_member, 0, sizeof(ref->is_member));
-	memset(ref->is_established, 0, sizeof(ref->is_established));
-	for (i = 0; i < change->nr_members; i++) {
-		index = change->members[i].nodeid - 1;
-		ref->is_member[index] = true;
-		ref->is_established[index] = !change->members[i].joined;
-		ref->has_failed[index] = false;
-		ref->held_at_failure[index] = (struct byte_map){};
-	}
-}
-
-static void compare_with_other_members(const struct mount *mount)
-{
-	struct outcome *own = kzalloc(sizeof(*own), GFP_KERNEL), *other;
-
-	own->number = mount->number;
-	own->uuid = mount->reference.uuid;
-	own->seq = mount->reference.seq;
-	memcpy(own->held, mount->reference.held, sizeof(own->held));
-	for (u32 i = 0; ballast_per_mille && i < NODES; i++)
-		for (u64 byte = 0; byte < 2 * BALLAST; byte += 2)
-			own->ballast[i] += table_mode(mount, i + 1, FILES, 0, byte);
-	list_for_each_entry(other, &outcomes, list)
-		if (other->number == own->number && other->seq == own->seq &&
-		    !memcmp(&other->uuid, &own->uuid, sizeof(own->uuid)) &&
-		    (memcmp(other->held, own->held, sizeof(own->held)) ||
-		     memcmp(other->ballast, own->ballast, sizeof(own->ballast))))
-			mount_fail(mount, "a member has other POSIX locks after the recovery");
-	list_add(&own->list, &outcomes);
+	for (u32 i = 0; i < change->nr_members; i++)
+		mount->failed[change->members[i].nodeid - 1] = NULL;
 }
 
 void reference_on_finish(struct mount *mount)
 {
-	struct reference *ref = &mount->reference;
+	const struct mount *expected[NODES];
+	const struct image_failure *failure;
 
-	/* A new member's reference is its table, which must equal those of the others. */
-	for (u64 file = 0; file < FILES && !mount->has_finished; file++)
-		read_table(mount, file, ref->held);
-	for (u32 i = 0; i < NODES; i++) {
-		if (!ref->is_established[i])
-			ref->held[i] = (struct byte_map){};
-		ref->is_established[i] = ref->is_member[i];
+	memcpy(mount->established, mount->recovered_mounts, sizeof(mount->established));
+	memcpy(expected, mount->failed, sizeof(expected));
+	list_for_each_entry(failure, &mount->plocks->images.failures, node) {
+		if (!expected[failure->nodeid - 1])
+			mount_fail(mount, "image locks are kept for a node that has not failed");
+		check_images(mount, &failure->locks, expected[failure->nodeid - 1]);
+		expected[failure->nodeid - 1] = NULL;
 	}
-	for (u64 file = 0; file < FILES; file++)
-		compare_table(mount, file);
-	compare_failure_records(mount);
-	compare_with_other_members(mount);
+	if (memchr_inv(expected, 0, sizeof(expected)))
+		mount_fail(mount, "the image locks of a failed node are missing");
+}
+
+/* Without calls in progress, the table equals the VFS, and all members know the image locks. */
+void reference_check_idle(const struct mount *mount)
+{
+	const struct plock *lock;
+	const struct node *node;
+
+	for (unsigned int i = 0; i < FILES * OWNERS * BYTES; i++) {
+		const struct plock byte = {
+			.number = i % FILES, .owner = i / FILES % OWNERS + 1,
+			.start = i / FILES / OWNERS, .end = i / FILES / OWNERS,
+		};
+
+		lock = plock_table_find_owner_lock(&mount->plocks->table, &byte);
+		if (mount->vfs.mode[byte.number][byte.owner - 1][byte.start] !=
+		    (!lock ? UNLOCKED : lock->exclusive ? EXCLUSIVE : SHARED))
+			mount_fail(mount, "the table of POSIX locks differs from the VFS");
+	}
+	for_each_node(node)
+		check_images(mount, &mount->plocks->images.held, node->mounts[mount->number]);
 }

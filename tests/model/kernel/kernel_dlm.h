@@ -9,7 +9,7 @@
 
 typedef void dlm_lockspace_t;
 
-enum { FL_POSIX = 1, FL_EXISTS = 16, FL_CLOSE = 64, FL_SLEEP = 128, FL_OFDLCK = 1024 };
+enum { FL_POSIX = 1, FL_CLOSE = 64, FL_SLEEP = 128, FL_OFDLCK = 1024 };
 
 #define F_CANCELLK		1029
 #define FILE_LOCK_DEFERRED	1

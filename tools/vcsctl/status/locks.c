@@ -287,7 +287,7 @@ static void locks_annotate_from_dlm(const struct locks *locks)
 	}
 }
 
-/* /proc/fs/vcs_dlm/NAME.waiters has the POSIX (fcntl) lock requests that wait on any node. */
+/* Reading /proc/fs/vcs_dlm/NAME.waiters asks all nodes for their waiting POSIX lock requests. */
 
 static json_t *process_to_json(int nodeid, int pid)
 {
@@ -319,8 +319,13 @@ static void posix_parse_line(json_t *all, const char *lockspace, const char *lin
 	json_t *lock;
 
 	if (sscanf(line, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %d %d %" SCNu64 " %d %d",
-		   &inode, &start, &end, &nodeid, &pid, &since, &holder, &holder_pid) != 8)
+		   &inode, &start, &end, &nodeid, &pid, &since, &holder, &holder_pid) != 8) {
+		if (strstr(line, " silent"))
+			fprintf(stderr,
+				"vcsctl: %s: node %d does not answer, so its waits for POSIX locks are not listed; see \"vcsctl status\"\n",
+				lockspace, atoi(line));
 		return;
+	}
 	lock = posix_lock_append_unique(all,
 					json_pack("{s:s, s:s, s:I, s:I, s:I, s:[], s:[o]}",
 						  "filesystem", lockspace, "lock", "posix", "inode",
