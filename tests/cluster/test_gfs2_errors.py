@@ -275,6 +275,7 @@ def test_journal_stays_dirty_if_one_write_of_its_replay_fails(lab):
 def test_node_that_becomes_the_first_mounter_and_cannot_write_loses_no_journal(lab):
     """The only mounted node fails while node 3 is in the lockspace but has no journal yet."""
     cluster = Cluster(lab, votes={2: 3})
+    lab.hosts[3].use_kernel_patch('gfs2', 'slow-mount')
     filesystem = gfs2.Gfs2(cluster).start(1)
     filesystem.create_file_only_in_journal(1)
     since = lab.cursor()

@@ -316,11 +316,9 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
 def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
     """Node 2 fails during the unmount of node 1."""
     cluster = Cluster(lab)
-    filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
-    # Reading this journal takes longer than the rest of the unmount.
-    lab.hosts[1].run(f'gfs2_jadd -j 1 -J 96 {gfs2.MOUNT_POINT}', 120)
-    filesystem.unmount(1)
-    filesystem.mount(1, 2)
+    # The search of the journal then takes longer than the rest of the unmount.
+    lab.hosts[1].use_kernel_patch('gfs2', 'slow-journal-search')
+    filesystem = gfs2.Gfs2(cluster).start(1, 2, journals=2)
     filesystem.create_file_only_in_journal(2)
 
     lab.disk.hold(1)

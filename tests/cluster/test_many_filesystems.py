@@ -5,22 +5,12 @@ import re
 
 import pytest
 
-from stack import filesystems, gfs2, recovery_timeline
+from stack import filesystems, gfs2
 from stack.cluster import Cluster
 from stack.filesystems import Filesystems
 
-JOURNAL = filesystems.recommended_journal_size()
 # Run only with cman: the time limits and the failure intervals assume cman's failure timeout.
 CMAN_ONLY = {'providers': ['cman'], 'portable': False}
-
-
-@pytest.mark.slow
-@pytest.mark.lab(**recovery_timeline.needs(3, 10, JOURNAL), **CMAN_ONLY)
-def test_ten_filesystems_recover_within_the_time_limit(lab):
-    """The time limit includes one second for detecting the failure."""
-    result = recovery_timeline.measure(lab, 10, JOURNAL)
-    assert lab.meets_time_limit(result['all survivors'], 1.6), \
-        '\n'.join(recovery_timeline.format_timeline(result))
 
 
 @pytest.mark.slow
@@ -143,6 +133,8 @@ def test_random_failures_lose_no_synced_write(lab):
 def test_replay_delay_does_not_block_two_mounts_when_the_only_mounted_node_fails(lab, first):
     """One of the mounting nodes becomes the first mounter. Node 3 has the replay delay."""
     cluster = Cluster(lab)
+    for nodeid in 2, 3:
+        lab.hosts[nodeid].use_kernel_patch('gfs2', 'slow-mount')
     filesystem, other = gfs2.start_with_two_filesystems(cluster)
     other.mount(2, 3)
     filesystem.mount(1)

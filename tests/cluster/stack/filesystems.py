@@ -10,10 +10,9 @@ import signal
 import tempfile
 
 import support
-from lab import initramfs
 from lab.errors import CheckFailed
 
-from . import debian, gfs2
+from . import gfs2, journals
 
 # The space for files in each filesystem, in MiB.
 ROOM = 64
@@ -25,8 +24,8 @@ FENCED = 'reservation conflict|critical nexus error|softdog: Initiating'
 
 
 def recommended_journal_size():
-    """Return the journal size that the tutorial recommends."""
-    return int(re.search(r'mkfs\.gfs2 .*-J (\d+)', debian.tutorial(debian.THREE_NODES).mkfs)[1])
+    """Return the size that mkfs.gfs2 chooses for the journals on a disk of 100 GB."""
+    return 128
 
 
 def partition_size(nodes=3, journal=8, room=ROOM):
@@ -85,15 +84,25 @@ class Filesystems:
         Run mkfs.gfs2 for each filesystem instead of copying one image, so that each journal head
         has its own random position. unused is the space to leave free at the end of each partition.
         """
-        mkfs = initramfs.package_root('gfs2') / 'usr/sbin/mkfs.gfs2'
         for number in self.numbers:
             with tempfile.NamedTemporaryFile(dir='/dev/shm') as image:
                 image.truncate(self.size - unused << 20)
-                support.run(mkfs, '-qOK', '-p', 'lock_dlm', '-j', len(self.cluster.nodeids),
-                            '-J', self.journal, '-r', 32,
-                            '-t', f'{self.cluster.name}:fs{number}', image.name)
+                journals.run_mkfs(image.name, f'{self.cluster.name}:fs{number}',
+                                  len(self.cluster.nodeids), self.journal)
                 support.run('dd', f'if={image.name}', f'of={self.lab.disk.path}', 'bs=1M',
                             f'seek={self.size * (number - 1)}', 'conv=notrunc,sparse')
+        return self
+
+    def mkfs_sparse(self, coarse=()):
+        """Like mkfs(), but cheap enough for large journals. Their heads are spread evenly.
+
+        The jids in coarse are cheaper still to create, but take longer to search.
+        """
+        template = journals.SparseTemplate(self.size, len(self.cluster.nodeids), self.journal)
+        for number in self.numbers:
+            template.write(self.lab.disk.path, self.size * (number - 1) << 20,
+                           f'{self.cluster.name}:fs{number}', (number - 0.5) / len(self.numbers),
+                           coarse)
         return self
 
     def add_partitions(self, *nodeids):

@@ -32,7 +32,7 @@ HEAD_LOOKUP = r'Journal head lookup took (\d+)ms'
 
 def needs(nodes, count, journal):
     """Return fields of lab.Needs for measure()."""
-    return {**filesystems.needs(count, nodes, journal), 'memory': 200 + count * (2 + journal // 8)}
+    return {**filesystems.needs(count, nodes, journal), 'memory': 256 + 6 * count}
 
 
 def _first_median_last(times):
@@ -69,16 +69,25 @@ def summarize_journal_head_lookups(survivors, since):
 
 
 def measure(lab, count, journal):
-    """Kill a node, and return the recovery times in seconds since its failure.
+    """Mount new filesystems on all nodes, and return the result of measure_failure()."""
+    *survivors, victim = lab.nodeids
+    mounts = filesystems.Filesystems(Cluster(lab), count, journal)
+    mounts.mkfs_sparse(coarse=range(len(survivors)))
+    mounts.join()
+    # The victim gets the last journal.
+    mounts.mount(*survivors)
+    mounts.mount(victim)
+    return measure_failure(mounts)
+
+
+def measure_failure(mounts):
+    """Kill the last node, and return the recovery times in seconds since its failure.
 
     The entry "processor" is the mean CPU time per survivor.
     """
-    cluster = Cluster(lab)
+    lab, cluster = mounts.lab, mounts.cluster
     *survivors, victim = cluster.nodeids
     nodes = cluster.select(survivors)
-    mounts = filesystems.Filesystems(cluster, count, journal).mkfs()
-    mounts.join()
-    mounts.mount()
     mounts.prepare_writers([victim], 1, victim)
     mounts.prepare_writers(survivors, '$NODEID', 1)
     mounts.release_writers(victim)
@@ -92,8 +101,8 @@ def measure(lab, count, journal):
     cpu += sum(node.host.cpu_seconds() for node in nodes)
 
     first = max(min(synced[nodeid, number] for nodeid in survivors) for number in mounts.numbers)
-    return {'nodes': len(cluster.nodeids), 'filesystems': count, 'journal': journal,
-            'virtual': lab.mode == 'virtual', 'first survivor': first,
+    return {'nodes': len(cluster.nodeids), 'filesystems': len(mounts.numbers),
+            'journal': mounts.journal, 'virtual': lab.mode == 'virtual', 'first survivor': first,
             'all survivors': max(synced.values()), 'processor': cpu / len(nodes),
             **summarize_journal_head_lookups(nodes, since),
             'steps': _step_times(nodes, since, failure) |
