@@ -69,9 +69,19 @@ class Network:
         self.command('subnets', nodeid,
                      sum(1 << subnet - CLUSTER_SUBNET for subnet in subnets))
 
+    def set_mtu(self, size):
+        """Drop larger IP packets without telling their sender."""
+        self._lab.note(f'the switch has an MTU of {size}')
+        self.command('mtu', size)
+
+    def set_rate(self, mbit):
+        """Limit each port to this many Mbit/s in each direction. Only in virtual time."""
+        self.command('rate', mbit)
+
     def heal(self):
         """End all network faults."""
         self._lab.note('heal the network')
+        self.command('mtu', 0)
         self.set_loss(dict.fromkeys(self._all_host_pairs(), 0))
         self.command('block', *(f'{a}>{b}=0' for a, b in self._all_host_pairs()))
         for nodeid in self._lab.nodeids:

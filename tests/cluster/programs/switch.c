@@ -18,6 +18,8 @@
  *   loss FROM>TO=PPM ...    drop PPM frames per million
  *   block FROM>TO=PORT ...  drop frames of this TCP or UDP port; 0 for none
  *   subnets N MASK          drop N's packets of 10.(77+i).0.0 for each bit i
+ *   mtu BYTES               drop larger IP packets silently; 0 for no limit
+ *   rate MBIT               the speed of each port in virtual time; 0 for no limit
  *   count FROM>TO           -> ok PASSED DROPPED
  *   seed NUMBER             seed the generator that decides on loss
  *   pause N FRAMES          N is paused: queue at most FRAMES frames for it
@@ -32,6 +34,9 @@
  * Time advances in steps, and idle steps are skipped. All hosts that have work to do in a step run
  * concurrently. Their frames arrive in the next step, so no host can affect another host within a
  * step.
+ *
+ * With a rate, a port passes one frame at a time in each direction. A frame then arrives in the
+ * first later step that begins after it has passed both the sender's and the receiver's port.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -58,6 +63,7 @@
 #define MAX_FRAME	(68 * 1024)
 #define MAX_QUEUED	16384
 #define LENGTH_BYTES	sizeof(uint32_t)
+#define FRAME_OVERHEAD	24			/* preamble, checksum and gap, in bytes */
 #define PPM		1000000
 #define FIRST_SUBNET	77
 
@@ -67,6 +73,7 @@
 
 struct frame {
 	STAILQ_ENTRY(frame) entry;
+	uint64_t due_ns;		/* when the frame has passed the port */
 	size_t len, sent;
 	uint8_t data[];
 };
@@ -78,6 +85,8 @@ struct port {
 
 	STAILQ_HEAD(, frame) queue;	/* frames for the host */
 	unsigned int queued, max_queued;
+	STAILQ_HEAD(, frame) sending;	/* with a rate: frames that the host is still sending */
+	uint64_t sending_until_ns, receiving_until_ns;
 	size_t received;		/* bytes of an incomplete frame */
 	uint8_t input[LENGTH_BYTES + MAX_FRAME];
 
@@ -98,7 +107,8 @@ static struct port ports[MAX_PORTS + 1];
 static struct path paths[MAX_PORTS + 1][MAX_PORTS + 1];
 static unsigned int nr_hosts, nr_ports;
 static bool stream_framing, virtual_time;
-static uint64_t now_ns;
+static unsigned int mtu, rate_mbit;
+static uint64_t now_ns, step_start_ns;
 static int wake_fd;
 
 #define for_each_port(port) \
@@ -146,20 +156,34 @@ static void unplug_port(struct port *port)
 	port->running = false;
 }
 
-static bool enqueue_frame(struct port *to, const uint8_t *data, size_t len)
+static struct frame *new_frame(const uint8_t *data, size_t len)
 {
 	size_t header = stream_framing ? LENGTH_BYTES : 0;
+	struct frame *frame = calloc(1, sizeof(*frame) + header + len);
 	uint32_t length = htonl(len);
-	struct frame *frame;
 
-	if (to->wire < 0 || to->queued >= to->max_queued)
-		return false;
-	frame = calloc(1, sizeof(*frame) + header + len);
 	if (!frame)
 		err(1, "frame");
 	frame->len = header + len;
 	memcpy(frame->data, &length, header);
 	memcpy(frame->data + header, data, len);
+	return frame;
+}
+
+static uint64_t wire_time_ns(size_t len)
+{
+	return rate_mbit ? (MAX(len, ETH_ZLEN) + FRAME_OVERHEAD) * 8000 / rate_mbit : 0;
+}
+
+static bool enqueue_frame(struct port *to, const uint8_t *data, size_t len, uint64_t sent_ns)
+{
+	struct frame *frame;
+
+	if (to->wire < 0 || to->queued >= to->max_queued)
+		return false;
+	frame = new_frame(data, len);
+	to->receiving_until_ns = MAX(to->receiving_until_ns + wire_time_ns(len), sent_ns);
+	frame->due_ns = to->receiving_until_ns;
 	STAILQ_INSERT_TAIL(&to->queue, frame, entry);
 	to->queued++;
 	return true;
@@ -170,7 +194,8 @@ static void deliver_frames(struct port *to)
 	struct frame *frame;
 	ssize_t sent;
 
-	while (!to->paused && (frame = STAILQ_FIRST(&to->queue))) {
+	while (!to->paused && (frame = STAILQ_FIRST(&to->queue)) &&
+	       frame->due_ns <= step_start_ns) {
 		sent = send(to->wire, frame->data + frame->sent, frame->len - frame->sent,
 			    MSG_DONTWAIT | MSG_NOSIGNAL);
 		if (sent <= 0)
@@ -218,7 +243,7 @@ static bool frame_is_from_subnets(const uint8_t *frame, size_t len, unsigned int
 	return subnet < 8 && mask & 1 << subnet;
 }
 
-static void forward_frame(struct port *from, const uint8_t *frame, size_t len)
+static void forward_frame(struct port *from, const uint8_t *frame, size_t len, uint64_t sent_ns)
 {
 	struct path *path;
 	struct port *to;
@@ -236,11 +261,34 @@ static void forward_frame(struct port *from, const uint8_t *frame, size_t len)
 		if ((path->loss_ppm && drand48() * PPM < path->loss_ppm) ||
 		    (path->blocked_port && uses_tcp_udp_port(frame, len, path->blocked_port)) ||
 		    frame_is_from_subnets(frame, len, from->lost_subnets | to->lost_subnets) ||
-		    !enqueue_frame(to, frame, len))
+		    (mtu && len > ETH_HLEN + mtu) || !enqueue_frame(to, frame, len, sent_ns))
 			path->dropped++;
 		else
 			path->passed++;
 	}
+}
+
+static void start_sending_frame(struct port *from, const uint8_t *data, size_t len)
+{
+	struct frame *frame = new_frame(data, len);
+
+	from->sending_until_ns = MAX(from->sending_until_ns, step_start_ns) + wire_time_ns(len);
+	frame->due_ns = from->sending_until_ns;
+	STAILQ_INSERT_TAIL(&from->sending, frame, entry);
+}
+
+/* Returns the port that is the next to finish sending a frame, or NULL. */
+static struct port *next_sender(void)
+{
+	struct port *port, *next = NULL;
+
+	for_each_port(port) {
+		struct frame *frame = STAILQ_FIRST(&port->sending);
+
+		if (frame && (!next || frame->due_ns < STAILQ_FIRST(&next->sending)->due_ns))
+			next = port;
+	}
+	return next;
 }
 
 static void forward_stream(struct port *from)
@@ -255,7 +303,7 @@ static void forward_stream(struct port *from)
 			errx(1, "host %td sent an oversized frame of %u bytes", from - ports, len);
 		if (from->received - used < LENGTH_BYTES + len)
 			break;
-		forward_frame(from, from->input + used + LENGTH_BYTES, len);
+		forward_frame(from, from->input + used + LENGTH_BYTES, len, 0);
 		used += LENGTH_BYTES + len;
 	}
 	from->received -= used;
@@ -272,8 +320,10 @@ static bool receive_frames(struct port *from)
 		if (stream_framing) {
 			from->received += len;
 			forward_stream(from);
+		} else if (rate_mbit) {
+			start_sending_frame(from, from->input, len);
 		} else {
-			forward_frame(from, from->input, len);
+			forward_frame(from, from->input, len, 0);
 		}
 	}
 	return len < 0 && errno == EAGAIN;
@@ -352,25 +402,49 @@ static unsigned int finish_step(void)
 	return 0;
 }
 
+static uint64_t next_frame_ns(const struct port *port)
+{
+	return port->queued ? STAILQ_FIRST(&port->queue)->due_ns : UINT64_MAX;
+}
+
 static uint64_t next_run_ns(const struct port *port)
 {
+	uint64_t frame_ns = MIN(next_frame_ns(port), next_frame_ns(second_port(port)));
+
 	if (port->clock < 0 || port->paused)
 		return UINT64_MAX;
-	if (port->queued || second_port(port)->queued || port->input_waiting)
+	if (port->input_waiting)
 		return now_ns;
-	return MAX(port->wake_ns, now_ns);
+	return MAX(MIN(port->wake_ns, frame_ns), now_ns);
+}
+
+/* Returns when the next step begins, and forwards the frames that have been sent by then. */
+static uint64_t advance_to_next_step(uint64_t until_ns)
+{
+	while (true) {
+		struct port *port, *from = next_sender();
+		struct frame *frame = from ? STAILQ_FIRST(&from->sending) : NULL;
+		uint64_t start_ns = until_ns;
+
+		for_each_port(port)
+			start_ns = MIN(start_ns, next_run_ns(port));
+		if (!frame || frame->due_ns > start_ns)
+			return start_ns;
+		STAILQ_REMOVE_HEAD(&from->sending, entry);
+		forward_frame(from, frame->data, frame->len, frame->due_ns);
+		free(frame);
+	}
 }
 
 static void start_step(uint64_t until_ns)
 {
-	uint64_t start_ns = until_ns, run_ns;
+	uint64_t start_ns = advance_to_next_step(until_ns), run_ns;
 	struct port *port;
 
-	for_each_port(port)
-		start_ns = MIN(start_ns, next_run_ns(port));
 	now_ns = start_ns;
 	if (start_ns == until_ns)
 		return;
+	step_start_ns = start_ns;
 	for_each_port(port) {
 		run_ns = next_run_ns(port);
 		if (run_ns >= start_ns + STEP_NS)
@@ -483,6 +557,10 @@ static void run_command(const char *line)
 	}
 	if (sscanf(line, "seed %" SCNu64, &number) == 1)
 		srand48(number);
+	else if (sscanf(line, "mtu %u", &value) == 1)
+		mtu = value;
+	else if (virtual_time && sscanf(line, "rate %u", &value) == 1)
+		rate_mbit = value;
 	else if (!strncmp(line, "loss ", 5) || !strncmp(line, "block ", 6))
 		ok = set_path_faults(strchr(line, ' '), line[0] == 'l');
 	else
@@ -553,6 +631,7 @@ int main(int argc, char **argv)
 		port->clock = -1;
 		port->max_queued = MAX_QUEUED;
 		STAILQ_INIT(&port->queue);
+		STAILQ_INIT(&port->sending);
 	}
 	signal(SIGALRM, report_timeout);
 	setvbuf(stdout, NULL, _IOLBF, 0);
