@@ -373,8 +373,8 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * holding a lock that callbacks take.
  * Return:
  * * %0 on success
- * * %-EAGAIN if eight messages are in flight (messages inside and outside of a recovery are counted
- *   separately); retry after one of the eight has been delivered locally
+ * * %-EAGAIN if 64 messages are in flight (messages inside and outside of a recovery are counted
+ *   separately); retry after one of them has been delivered locally
  * * %-ESTALE if the start with @id is no longer in progress
  * * %-ENOTCONN if this node is not a member, or the listener has withdrawn or ended
  * * %-EINVAL if @len is out of range, or the listener is an observer

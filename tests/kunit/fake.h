@@ -140,7 +140,7 @@ void fake_await_events(struct vcs_cluster *cluster);
 /* The callbacks that one or more spies received, in order. */
 struct spy_trace {
 	spinlock_t lock;		/* protects text */
-	char text[256];
+	char text[320];
 };
 
 /*

@@ -173,16 +173,19 @@ static void message_of_rejoined_sender_waits_for_start_test(struct kunit *test)
 /* Messages that are lost in a view change are resent, and delivered exactly once. */
 static void lost_messages_are_resent_test(struct kunit *test)
 {
+	char expected[4 * VCS_IN_FLIGHT_MAX + 1] = "";
 	int i;
 
 	fake.hold_msgs = true;
-	for (i = 0; i < 8; i++)
+	for (i = 0; i < VCS_IN_FLIGHT_MAX; i++) {
 		KUNIT_EXPECT_EQ(test, 0, send_text("x"));
+		memcpy(expected + 4 * i, "1:x;", 4);
+	}
 	KUNIT_EXPECT_EQ(test, -EAGAIN, send_text("x"));
 	spy_expect(test, a, "");
 	fake_add_and_publish(test, 3);
 	fake_release_msgs();
-	spy_expect(test, a, "1:x;1:x;1:x;1:x;1:x;1:x;1:x;1:x;");
+	spy_expect(test, a, expected);
 	KUNIT_EXPECT_EQ(test, 0, send_text("y"));
 	spy_expect(test, a, "1:y;");
 }

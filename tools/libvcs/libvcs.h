@@ -1257,7 +1257,7 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * of recovery @id, or possibly dropped if the recovery is aborted. Use such messages to transfer
  * state to new members.
  *
- * Return: 0; -EAGAIN if eight messages of the same kind (with or without a recovery ID) are in
+ * Return: 0; -EAGAIN if 64 messages of the same kind (with or without a recovery ID) are in
  * flight (retry after one is delivered); -ESTALE if the start with @id is no longer in progress;
  * -ENOTCONN if this node is not a member, or the listener has withdrawn or ended; -EINVAL if @len
  * is out of range.

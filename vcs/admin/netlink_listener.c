@@ -287,7 +287,7 @@ static int set_listener_op_error_extack(struct genl_info *info, int err)
 		return set_stale_cookie_extack(info);
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, attrs[VCS_A_DATA], err,
-				    "DATA: eight messages are in flight; retry after one has been delivered");
+				    "DATA: 64 messages are in flight; retry after one has been delivered");
 	case -ENOTCONN:
 		return vcs_nl_error(info->extack, attrs[VCS_A_OP], err,
 				    "OP: the listener has withdrawn or ended");

@@ -27,7 +27,9 @@
 #define VCS_GROUP_SLOTS		(2 * VCS_GROUP_MEMBERS_MAX)
 #endif
 /* Flow control: no member may send while any member has this many unread group messages. */
-#define VCS_GROUP_UNREAD_MAX	64
+#define VCS_GROUP_UNREAD_MAX	512
+/* A member reports after reading this many. Senders of release 1.0.0-rc1 stop at twice as many. */
+#define VCS_GROUP_READ_INTERVAL	32
 
 enum vcs_slot_state {
 	VCS_SLOT_FREE,

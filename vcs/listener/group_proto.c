@@ -656,7 +656,7 @@ static void maybe_add_progress_report_locked(struct vcs_listener_state *st,
 }
 
 /*
- * Send GROUP_READ whenever the listener has read another VCS_GROUP_UNREAD_MAX / 2 group messages,
+ * Send GROUP_READ whenever the listener has read another VCS_GROUP_READ_INTERVAL group messages,
  * so that flow control rarely blocks the senders.
  */
 static void maybe_report_nr_msgs_read_locked(struct vcs_listener_state *st, u64 generation,
@@ -668,7 +668,7 @@ static void maybe_report_nr_msgs_read_locked(struct vcs_listener_state *st, u64 
 
 	if (st->reported_read_generation == generation)
 		known = max(known, st->reported_read);
-	if (read - known < VCS_GROUP_UNREAD_MAX / 2 ||
+	if (read - known < VCS_GROUP_READ_INTERVAL ||
 	    send_nr_msgs_read_locked(st->cluster, st->number, read))
 		return;
 	st->reported_read = read;

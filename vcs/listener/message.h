@@ -5,6 +5,9 @@
 
 #include "state.h"
 
+/* Per-listener limit on undelivered messages; recovery messages are counted separately. */
+#define VCS_IN_FLIGHT_MAX	64
+
 struct vcs_msg;
 
 /*

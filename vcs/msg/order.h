@@ -6,7 +6,7 @@
 #include <linux/vcs_provider.h>
 
 /* Number of digests that are kept. Must be a power of two, because positions wrap around. */
-#define VCS_ORDER_DIGESTS	256
+#define VCS_ORDER_DIGESTS	2048
 
 /* The trailer of every agreed message. Its layout is the same in all wire formats. */
 struct vcs_order_stamp {

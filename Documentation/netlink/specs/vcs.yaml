@@ -1424,7 +1424,7 @@ operations:
         Perform the listener operation in op, with the attributes that it needs.
 
         Errors: ESTALE, the cookie is not valid or the recovery was aborted;
-        EINVAL, no stop is in progress; EAGAIN, eight messages are in flight;
+        EINVAL, no stop is in progress; EAGAIN, 64 messages are in flight;
         ENOTCONN, the listener has withdrawn or ended.
       attribute-set: vcs
       flags: [admin-perm]
