@@ -275,6 +275,10 @@ static const u8 *reassemble_message_locked(struct cman_engine *engine,
 					   const struct cman_packet *packet, size_t *len)
 {
 	*len = packet->len;
+	if (packet->data[0] == CMAN_CTL_CHUNK)
+		return cman_chunk_reassemble(&engine->reassembly[packet->index],
+					     packet->outer.incarnation, packet->data, packet->len,
+					     len);
 	if (packet->data[0] != CMAN_CTL_FRAGMENT)
 		return packet->data;
 	return cman_frag_reassemble(&engine->reassembly[packet->index], &packet->outer,

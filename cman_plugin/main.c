@@ -68,6 +68,7 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->heartbeat_ms = opts->heartbeat_ms;
 	config->early_delivery = true;
 	config->always_send_decide = true;
+	config->wide_batches = true;
 	config->dead_threshold = opts->dead_threshold;
 	config->stall_ms = opts->stall_ms;
 	config->fence_delay_ms = opts->fence_delay_ms;

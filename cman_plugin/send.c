@@ -7,6 +7,8 @@
  * call. The send path therefore never waits for send_lock. If send_lock is busy, the CPU that holds
  * it sends the packets, because that CPU checks the queue again after unlocking.
  */
+#include <linux/random.h>
+
 #include "engine.h"
 #include "links.h"
 #include "send.h"
@@ -222,8 +224,8 @@ void cman_tx_flush(struct cman_engine *engine)
  * If @heartbeat is true, the packet may use the memory reserves and the whole transmit queue. Other
  * packets are limited to half of the queue.
  */
-static struct sk_buff *new_packet_locked(struct cman_engine *engine,
-					 bool heartbeat)
+static struct sk_buff *new_sized_packet_locked(struct cman_engine *engine, size_t size,
+					       bool heartbeat)
 {
 	u32 limit = heartbeat ? TX_QUEUE_MAX : TX_QUEUE_MAX / 2;
 	struct cman_tx_cb *out;
@@ -232,8 +234,7 @@ static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 	lockdep_assert_held(&engine->lock);
 	engine->seq++;
 	if (skb_queue_len_lockless(&engine->outgoing) < limit)
-		skb = cman_transport_alloc_skb(&engine->transport, CMAN_PACKET_MAX,
-					       heartbeat);
+		skb = cman_transport_alloc_skb(&engine->transport, size, heartbeat);
 	if (!skb) {
 		atomic_long_inc(&engine->stats.no_buffer);
 		return NULL;
@@ -244,6 +245,11 @@ static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 	out->heartbeat = heartbeat;
 	skb_put(skb, CMAN_OUTER_LEN);
 	return skb;
+}
+
+static struct sk_buff *new_packet_locked(struct cman_engine *engine, bool heartbeat)
+{
+	return new_sized_packet_locked(engine, CMAN_PACKET_MAX, heartbeat);
 }
 
 /*
@@ -304,6 +310,48 @@ static void queue_message_locked(struct cman_engine *engine, cman_set nodes,
 	}
 }
 
+static void queue_chunks_locked(struct cman_engine *engine, cman_set nodes,
+				const struct cman_action *action, u64 digest)
+{
+	struct cman_targets to = resolve_targets_locked(engine, nodes);
+	bool large = action->send.large_packets;
+	size_t size = large ? CMAN_LARGE_PACKET_MAX : CMAN_PACKET_MAX;
+	u32 i, nr = cman_chunk_count(action->send.len, large);
+	/* If memory suffices for only some chunks, each retransmission must send different ones. */
+	u32 first = get_random_u32() % nr;
+	struct sk_buff *skb;
+
+	if (!memchr_inv(&to, 0, sizeof(to)))
+		return;
+	for (i = 0; i < nr; i++) {
+		skb = new_sized_packet_locked(engine, size, false);
+		if (!skb)
+			return;
+		skb_put(skb, cman_chunk_build(action->send.data, action->send.len, digest, large,
+					      (first + i) % nr, skb_tail_pointer(skb)));
+		tx_cb(skb)->to = to;
+		skb_queue_tail(&engine->outgoing, skb);
+	}
+}
+
+/*
+ * Send a wide message to half of its recipients first. With the leader, they are normally a
+ * majority, and their replies return while the link is still busy with the copies for the others.
+ */
+static void queue_wide_message_locked(struct cman_engine *engine, const struct cman_action *action)
+{
+	/* The digest is keyed, so that no sender of group messages can cause a collision. */
+	u64 digest = siphash(action->send.data, action->send.len, &engine->probe_key);
+	cman_set first = 0, rest = action->send.dst;
+
+	while (cman_set_weight(first) < cman_set_weight(rest)) {
+		first |= cman_bit(cman_set_first(rest));
+		rest &= ~first;
+	}
+	queue_chunks_locked(engine, first, action, digest);
+	queue_chunks_locked(engine, rest, action, digest);
+}
+
 /* Copy the message of a CMAN_ACT_SEND action to the transmit queue. */
 void cman_tx_queue_message_locked(struct cman_engine *engine,
 				  const struct cman_action *action)
@@ -317,7 +365,10 @@ void cman_tx_queue_message_locked(struct cman_engine *engine,
 		engine->hello_ms = cman_now_ms();
 		engine->hello_resent = 0;
 	}
-	queue_message_locked(engine, action->send.dst, data, len);
+	if (action->send.wide)
+		queue_wide_message_locked(engine, action);
+	else
+		queue_message_locked(engine, action->send.dst, data, len);
 }
 
 /* Reply to @packet with our last heartbeat. Used for senders that get no regular heartbeats. */

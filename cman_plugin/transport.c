@@ -51,7 +51,7 @@ static u8 __percpu *cman_rx_buffers;
 
 int cman_transport_init(void)
 {
-	cman_rx_buffers = __alloc_percpu(CMAN_PACKET_MAX, sizeof(u64));
+	cman_rx_buffers = __alloc_percpu(CMAN_LARGE_PACKET_MAX, sizeof(u64));
 	return cman_rx_buffers ? 0 : -ENOMEM;
 }
 
@@ -87,7 +87,7 @@ static enum cman_drop copy_udp_payload(const struct sk_buff *skb, u8 *buffer, si
 	if (skb->len <= sizeof(struct udphdr))
 		return CMAN_DROP_SHORT;
 	*len = skb->len - sizeof(struct udphdr);
-	if (*len > CMAN_PACKET_MAX)
+	if (*len > CMAN_LARGE_PACKET_MAX)
 		return CMAN_DROP_LONG;
 	if (skb_copy_bits(skb, sizeof(struct udphdr), buffer, *len))
 		return CMAN_DROP_MEMORY;

@@ -8,20 +8,38 @@
 #include "agreed.h"
 #include "emit.h"
 #include "liveness.h"
+#include "wide.h"
 
 static struct cman_submit *agreed_nth_pending_msg(struct cman_sm *sm, u32 n)
 {
 	struct cman_agreed *own = &sm->agreed;
 
-	return &own->submits[(own->first_submit + n) % CMAN_SUBMIT_MAX];
+	return &own->submits[(own->first_submit + n) % ARRAY_SIZE(own->submits)];
 }
 
-/* Encode pending local messages into a batch in @buf. Return the batch's length (0 if empty). */
-static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
+static bool agreed_pending_queue_is_full(const struct cman_sm *sm)
 {
-	size_t len = cman_batch_start(buf);
+	return sm->agreed.nr_submits ==
+	       (sm->config.wide_batches ? CMAN_WIDE_SUBMIT_MAX : CMAN_SUBMIT_MAX);
+}
+
+/* Return where the coordinator keeps the submitted batch of member @index. */
+static u8 *agreed_queued_batch(struct cman_sm *sm, u32 index)
+{
+	return sm->agreed.queued + sm->entry_of[index] * cman_wide_batch_max_len(sm);
+}
+
+static size_t agreed_max_batch_len(const struct cman_sm *sm)
+{
+	return cman_may_use_wide_batches(sm) ? cman_wide_batch_max_len(sm) : CMAN_BATCH_MAX;
+}
+
+/* Encode the oldest pending messages into a batch in @buf, and return how many have fit. */
+static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf, size_t *len, size_t max)
+{
 	u32 n;
 
+	*len = cman_batch_start(buf);
 	for (n = 0; n < sm->agreed.nr_submits; n++) {
 		const struct cman_submit *submit = agreed_nth_pending_msg(sm, n);
 		struct cman_agreed_msg amsg = {
@@ -31,33 +49,49 @@ static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 			.len = submit->len,
 		};
 
-		if (!cman_batch_add(buf, &len, CMAN_BATCH_MAX, &amsg))
+		if (!cman_batch_add(buf, len, max, &amsg))
 			break;
 	}
-	return n ? (u32)len : 0;
+	return n;
 }
 
 /*
- * Send the pending local messages to the coordinator. If this node is the coordinator, queue the
- * messages for the next batch directly.
+ * Send up to @max bytes of pending local messages to the coordinator. If this node is the
+ * coordinator, queue as many as possible for the next batch directly.
  */
-static void agreed_send_pending(struct cman_sm *sm)
+static void agreed_send_pending(struct cman_sm *sm, size_t max)
 {
 	u32 coordinator = cman_coordinator(sm);
 	struct cman_msg msg;
+	size_t len;
 
+	sm->agreed.wide_submit_ms = 0;
 	if (!sm->agreed.nr_submits || coordinator == CMAN_NO_INDEX)
 		return;
 	if (coordinator == sm->self) {
-		struct cman_batch *batch = &sm->agreed.batches[sm->self];
-
-		batch->len = agreed_build_local_batch(sm, batch->data);
+		agreed_build_local_batch(sm, agreed_queued_batch(sm, sm->self), &len,
+					 agreed_max_batch_len(sm));
+		sm->agreed.queued_len[sm->self] = (u32)len;
 		return;
 	}
 	cman_msg_init(sm, &msg, CMAN_MSG_SUBMIT);
-	msg.value_len = agreed_build_local_batch(sm, sm->buf);
+	agreed_build_local_batch(sm, sm->buf, &msg.value_len, max);
 	msg.value = sm->buf;
 	cman_send(sm, cman_bit(coordinator), &msg);
+	if (msg.value_len > CMAN_BATCH_MAX)
+		sm->agreed.wide_submit_ms = sm->now;
+}
+
+/*
+ * True if the newest message should wait until one of this node's messages is delivered, and then
+ * travel in a wide SUBMIT. A narrow SUBMIT would only repeat the older messages.
+ */
+static bool agreed_newest_msg_must_wait(struct cman_sm *sm)
+{
+	size_t len;
+
+	return sm->config.wide_batches && cman_coordinator(sm) != sm->self &&
+	       agreed_build_local_batch(sm, sm->buf, &len, CMAN_BATCH_MAX) < sm->agreed.nr_submits;
 }
 
 int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len)
@@ -68,7 +102,7 @@ int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len)
 		return -ENOTCONN;
 	if (!len || len > VCS_MSG_MAX)
 		return -EMSGSIZE;
-	if (sm->agreed.nr_submits == CMAN_SUBMIT_MAX) {
+	if (agreed_pending_queue_is_full(sm)) {
 		sm->agreed.submit_full = true;
 		return -EAGAIN;
 	}
@@ -76,16 +110,29 @@ int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len)
 	submit->seq = sm->agreed.next_seq++;
 	submit->len = (u32)len;
 	memcpy(submit->data, data, len);
-	agreed_send_pending(sm);
+	if (!agreed_newest_msg_must_wait(sm))
+		agreed_send_pending(sm, CMAN_BATCH_MAX);
 	return 0;
 }
 
-void cman_agreed_tick(struct cman_sm *sm)
+static void agreed_report_free_space(struct cman_sm *sm)
 {
-	agreed_send_pending(sm);
-	if (sm->agreed.submit_full && sm->agreed.nr_submits < CMAN_SUBMIT_MAX &&
+	if (sm->agreed.submit_full && !agreed_pending_queue_is_full(sm) &&
 	    cman_emit_action(sm, CMAN_ACT_SUBMIT_READY))
 		sm->agreed.submit_full = false;
+}
+
+/* Resend only a narrow SUBMIT, which is more likely to arrive than a wide one. */
+void cman_agreed_tick(struct cman_sm *sm)
+{
+	u64 wide_ms = sm->agreed.wide_submit_ms;
+
+	if (!wide_ms || sm->now - wide_ms >= sm->config.heartbeat_ms) {
+		if (wide_ms)
+			cman_pause_wide_batches(sm);
+		agreed_send_pending(sm, CMAN_BATCH_MAX);
+	}
+	agreed_report_free_space(sm);
 }
 
 /*
@@ -95,35 +142,34 @@ void cman_agreed_tick(struct cman_sm *sm)
  */
 void cman_agreed_view_changed(struct cman_sm *sm)
 {
-	u32 i;
-
-	cman_for_each(i, sm->all)
-		sm->agreed.batches[i].len = 0;
+	memset(sm->agreed.queued_len, 0, sizeof(sm->agreed.queued_len));
+	/* A failed member looks like loss, and its recovery must not wait behind a slow backlog. */
+	sm->wide_resume_ms = 0;
 	if (sm->config.discard_on_view_change) {
 		sm->agreed.next_seq -= sm->agreed.nr_submits;
 		sm->agreed.nr_submits = 0;
 		sm->agreed.submit_full = false;
 	}
-	agreed_send_pending(sm);
+	agreed_send_pending(sm, CMAN_BATCH_MAX);
 }
 
 /* Move the queued messages of sender @index into the batch in @buf, in sequence order. */
 static void agreed_batch_add_sender_msgs(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
 					 size_t max)
 {
-	struct cman_batch *batch = &sm->agreed.batches[index];
+	const u8 *queued = agreed_queued_batch(sm, index);
 	u64 seq = cman_member_entry(sm, index)->msg_seq;
 	struct cman_agreed_msg amsg;
 	size_t pos = 0;
 
-	while (cman_batch_next(batch->data, batch->len, &pos, &amsg)) {
+	while (cman_batch_next(queued, sm->agreed.queued_len[index], &pos, &amsg)) {
 		if (amsg.seq != seq + 1)
 			continue;
 		if (!cman_batch_add(buf, len, max, &amsg))
 			return;
 		seq++;
 	}
-	batch->len = 0;
+	sm->agreed.queued_len[index] = 0;
 }
 
 u32 cman_agreed_build_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
@@ -139,7 +185,7 @@ u32 cman_agreed_build_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 	if (max < CMAN_BATCH_MAX)
 		return 0;
 	max = min_t(size_t, max, sm->config.large_batches ? CMAN_LARGE_BATCH_MAX :
-							    CMAN_BATCH_MAX);
+							    agreed_max_batch_len(sm));
 	/* For fairness, start with a different sender in each Paxos slot. */
 	cman_for_each(i, sm->members & first)
 		agreed_batch_add_sender_msgs(sm, i, buf, &len, max);
@@ -166,7 +212,7 @@ static void agreed_free_delivered_msgs(struct cman_sm *sm, u64 seq)
 	struct cman_agreed *own = &sm->agreed;
 
 	while (own->nr_submits && agreed_nth_pending_msg(sm, 0)->seq <= seq) {
-		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
+		own->first_submit = (own->first_submit + 1) % ARRAY_SIZE(own->submits);
 		own->nr_submits--;
 	}
 	/*
@@ -198,25 +244,25 @@ void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len)
 			own = true;
 		}
 	}
-	if (own)
-		cman_agreed_tick(sm);
+	if (own) {
+		agreed_send_pending(sm, agreed_max_batch_len(sm));
+		agreed_report_free_space(sm);
+	}
 }
 
 enum cman_drop cman_agreed_recv_submit(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
-	struct cman_batch *batch = &sm->agreed.batches[index];
-	enum cman_drop drop = cman_batch_check(msg->value, msg->value_len);
+	size_t max = sm->config.wide_batches ? cman_wide_batch_max_len(sm) : CMAN_BATCH_MAX;
+	enum cman_drop drop = cman_batch_check(msg->value, msg->value_len, max);
 	struct cman_agreed_msg amsg;
 	size_t pos = 0;
 
 	if (drop)
 		return drop;
-	if (msg->value_len > CMAN_BATCH_MAX)
-		return CMAN_DROP_LONG;
 	while (cman_batch_next(msg->value, msg->value_len, &pos, &amsg))
 		if (amsg.nodeid != cman_nodeid(sm, index))
 			return CMAN_DROP_RANGE;
-	batch->len = (u32)msg->value_len;
-	memcpy(batch->data, msg->value, msg->value_len);
+	sm->agreed.queued_len[index] = (u32)msg->value_len;
+	memcpy(agreed_queued_batch(sm, index), msg->value, msg->value_len);
 	return CMAN_DROP_NONE;
 }

@@ -269,7 +269,7 @@ static enum cman_drop restore_batch(struct cman_sm *sm, struct cman_reader *r)
 	u32 len;
 
 	batch = decode_paxos_value(r, &len);
-	if (!batch || cman_batch_check(batch, len))
+	if (!batch || cman_batch_check(batch, len, CMAN_LARGE_BATCH_MAX))
 		return CMAN_DROP_RANGE;
 	cman_paxos_learn(&sm->paxos, sm->paxos.slot + 1, sm->state.generation, batch, len);
 	while (cman_batch_next(batch, len, &pos, &amsg)) {

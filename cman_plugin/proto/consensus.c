@@ -8,6 +8,7 @@
 #include "emit.h"
 #include "liveness.h"
 #include "quorum.h"
+#include "wide.h"
 
 static void consensus_send_request(struct cman_sm *sm, cman_set dst, u8 type)
 {
@@ -17,9 +18,9 @@ static void consensus_send_request(struct cman_sm *sm, cman_set dst, u8 type)
 	cman_msg_init(sm, &msg, type);
 	msg.slot = sm->paxos.slot + 1;
 	msg.ballot = leader->ballot;
+	msg.decided = leader->decided;
 	if (type == CMAN_MSG_ACCEPT) {
 		msg.ended = sm->recover.ended;
-		msg.decided = leader->decided;
 		msg.value = leader->value;
 		msg.value_len = leader->len;
 	}
@@ -82,6 +83,8 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 		slot = min_t(u64, slot, cman_member_learned_slot(sm, i));
 	if (slot + CMAN_RING <= sm->paxos.slot)
 		return 0;
+	if (sm->config.wide_batches)
+		return CMAN_WIDE_BATCH_MAX;
 	slot = max_t(u64, slot, sm->view_slot);
 	while (slot++ < sm->paxos.slot)
 		used += sm->paxos.ring[slot % CMAN_RING].len;
@@ -123,6 +126,20 @@ static cman_set nodes_needing_decide_msg(const struct cman_sm *sm)
 	return recipients;
 }
 
+/* Announce the decision without repeating the value, which the members have in their ACCEPT. */
+static void consensus_announce_wide_batch(struct cman_sm *sm)
+{
+	struct cman_msg msg;
+
+	cman_msg_init(sm, &msg, CMAN_MSG_COMMIT);
+	msg.decided = sm->paxos.slot + 1;
+	msg.slot = msg.decided + 1;
+	msg.ballot = sm->paxos.leader.ballot;
+	cman_send(sm, sm->members, &msg);
+	/* This batch's ACCEPT has reported the previous decision. */
+	sm->consensus.unnotified = 0;
+}
+
 bool cman_consensus_announce_if_decided(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
@@ -132,6 +149,10 @@ bool cman_consensus_announce_if_decided(struct cman_sm *sm)
 	if (leader->phase != CMAN_LEADING || !leader->proposing ||
 	    !cman_paxos_quorum_reached(sm, leader->answered))
 		return false;
+	if (cman_is_wide_batch(sm, leader->value, leader->len)) {
+		consensus_announce_wide_batch(sm);
+		return true;
+	}
 	recipients = nodes_needing_decide_msg(sm);
 	cman_msg_init(sm, &msg, CMAN_MSG_DECIDE);
 	msg.slot = sm->paxos.slot + 1;
@@ -154,23 +175,26 @@ void cman_consensus_flush_decide_msg(struct cman_sm *sm)
 void cman_consensus_tick(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
+	bool wide = cman_is_wide_batch(sm, leader->value, leader->len);
 	cman_set missing;
 	/*
 	 * Wait one heartbeat interval before resending an ACCEPT. With early delivery, an acceptor
-	 * may have delivered the value already, and would answer the duplicate with a DECIDE.
+	 * may have delivered the value already, and would answer the duplicate with a DECIDE. A
+	 * wide batch is too expensive to resend before it can have been lost.
 	 */
-	bool in_flight = sm->config.early_delivery && !sm->config.always_send_decide &&
-			 sm->now - sm->consensus.started_ms <
-				 sm->config.heartbeat_ms;
+	bool in_flight = (wide || (sm->config.early_delivery && !sm->config.always_send_decide)) &&
+			 sm->now - sm->consensus.started_ms < sm->config.heartbeat_ms;
 
 	if (leader->phase == CMAN_PREPARING && cman_coordinator(sm) != sm->self)
 		cman_paxos_step_down(&sm->paxos);
 	missing = sm->members & ~leader->answered;
-	if (leader->phase == CMAN_PREPARING)
+	if (leader->phase == CMAN_PREPARING) {
 		consensus_send_request(sm, missing, CMAN_MSG_PREPARE);
-	else if (leader->phase == CMAN_LEADING && leader->proposing &&
-		 !in_flight)
+	} else if (leader->phase == CMAN_LEADING && leader->proposing && !in_flight) {
+		if (wide)
+			cman_pause_wide_batches(sm);
 		consensus_send_request(sm, missing, CMAN_MSG_ACCEPT);
+	}
 }
 
 static enum cman_drop consensus_send_nack(struct cman_sm *sm, u32 index)
@@ -281,6 +305,8 @@ static enum cman_drop consensus_dispatch(struct cman_sm *sm, const struct cman_f
 		return cman_paxos_recv_accepted(&sm->paxos, from->index,
 						msg->ballot) ?
 		       CMAN_DROP_NONE : CMAN_DROP_STALE;
+	case CMAN_MSG_COMMIT:
+		return CMAN_DROP_NONE;
 	default:
 		return cman_paxos_recv_nack(&sm->paxos, msg->ballot) ?
 		       CMAN_DROP_NONE : CMAN_DROP_STALE;
@@ -319,14 +345,15 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 
 /*
  * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore names the last
- * slot decided under the same ballot, and can stand in for that DECIDE. Apply the same checks to
- * the ACCEPT as to a DECIDE.
+ * slot decided under the same ballot, and can stand in for that DECIDE. A COMMIT does only that.
+ * Apply the same checks to both as to a DECIDE.
  */
 bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 				       const struct cman_from *from,
 				       const struct cman_msg *msg)
 {
-	if (msg->type != CMAN_MSG_ACCEPT || !sender_is_in_same_view(sm, from, msg) ||
+	if ((msg->type != CMAN_MSG_ACCEPT && msg->type != CMAN_MSG_COMMIT) ||
+	    !sender_is_in_same_view(sm, from, msg) ||
 	    !cman_paxos_accepted_value_is_decided(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
@@ -354,6 +381,14 @@ bool cman_msg_proves_prev_slots_learned(const struct cman_sm *sm,
 		       leader->phase == CMAN_LEADING &&
 		       msg->ballot == leader->ballot;
 	return msg->slot == sm->paxos.slot + 1;
+}
+
+bool cman_learn_msg_reports_progress(const struct cman_sm *sm, const struct cman_from *from,
+				     const struct cman_msg *msg)
+{
+	return sender_is_in_same_view(sm, from, msg) && msg->slot <= sm->paxos.slot &&
+	       cman_member_knows_wide_batches(sm, from->index) &&
+	       !cman_must_ignore_paxos_msg(sm, from, msg);
 }
 
 bool cman_can_deliver_before_decide(const struct cman_sm *sm,
@@ -443,6 +478,9 @@ enum cman_drop cman_consensus_recv_learn(struct cman_sm *sm,
 					 const struct cman_from *from,
 					 const struct cman_msg *msg)
 {
+	const struct cman_leader *leader = &sm->paxos.leader;
+	cman_set accepted = leader->proposing ? leader->answered : 0;
+
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return CMAN_DROP_STATE;
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
@@ -451,6 +489,13 @@ enum cman_drop cman_consensus_recv_learn(struct cman_sm *sm,
 		cman_send_decisions(sm, cman_bit(from->index), msg->slot);
 	else if (msg->slot < sm->paxos.slot)
 		cman_send_evicted_msg(sm, from);
+	/*
+	 * The member has dropped the current ACCEPT, and would miss each later one in turn while
+	 * messages keep coming. If it still lacks decisions, either message makes it ask again.
+	 */
+	if (cman_learn_msg_reports_progress(sm, from, msg) && leader->phase == CMAN_LEADING)
+		consensus_send_request(sm, cman_bit(from->index) & ~accepted,
+				       leader->proposing ? CMAN_MSG_ACCEPT : CMAN_MSG_COMMIT);
 	return CMAN_DROP_NONE;
 }
 

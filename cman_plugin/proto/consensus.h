@@ -16,7 +16,7 @@ bool cman_consensus_can_propose(const struct cman_sm *sm);
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm);
 /* Propose paxos.leader.value for the next slot. */
 void cman_consensus_propose(struct cman_sm *sm);
-/* If a quorum has accepted our value, send DECIDE and return true. The caller applies the value. */
+/* If a quorum has accepted our value, announce it and return true. The caller applies it. */
 bool cman_consensus_announce_if_decided(struct cman_sm *sm);
 /*
  * Send a DECIDE to the members that cman_consensus_announce_if_decided() skipped because they can
@@ -26,14 +26,14 @@ bool cman_consensus_announce_if_decided(struct cman_sm *sm);
 void cman_consensus_flush_decide_msg(struct cman_sm *sm);
 void cman_consensus_tick(struct cman_sm *sm);
 
-/* Handle PREPARE, PROMISE, NACK, ACCEPT or ACCEPTED. */
+/* Handle PREPARE, PROMISE, NACK, ACCEPT, ACCEPTED or COMMIT. */
 enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 				   const struct cman_from *from,
 				   const struct cman_msg *msg);
 /*
- * True if @msg is an ACCEPT that reports the previous slot as decided, and the decided value is the
- * batch that this node accepted. Always false while sm->busy or single_decision is set. Call before
- * cman_consensus_recv().
+ * True if @msg is an ACCEPT or COMMIT that reports the previous slot as decided, and the decided
+ * value is the batch that this node accepted. Always false while sm->busy or single_decision is
+ * set. Call before cman_consensus_recv().
  */
 bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 				       const struct cman_from *from,
@@ -42,6 +42,9 @@ bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 bool cman_msg_proves_prev_slots_learned(const struct cman_sm *sm,
 					const struct cman_from *from,
 					const struct cman_msg *msg);
+/* True if the LEARN @msg tells how far a member that knows wide batches has caught up. */
+bool cman_learn_msg_reports_progress(const struct cman_sm *sm, const struct cman_from *from,
+				     const struct cman_msg *msg);
 /*
  * True if this node may deliver the batch in the ACCEPT @msg without waiting for a DECIDE: early
  * delivery is enabled, sm->busy is clear, and the proposer and this node together are a majority.

@@ -192,6 +192,7 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 	track->stalled = msg->progress_age_ms > sm->config.stall_ms;
 	track->witness = msg->options.flags & CMAN_OPTF_WITNESS;
 	track->knows_witnesses = msg->options.flags & CMAN_OPTF_KNOWS_WITNESSES;
+	track->knows_wide_batches = msg->options.flags & CMAN_OPTF_WIDE_BATCHES;
 	track->heartbeat_ms = msg->options.heartbeat_ms;
 	track->dead_threshold = msg->options.dead_threshold;
 	track->nodelist_digest = msg->options.nodelist_digest;

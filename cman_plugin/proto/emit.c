@@ -2,6 +2,7 @@
 /* Helpers that append actions, such as log entries and packets, to the current event's output. */
 #include "emit.h"
 #include "members.h"
+#include "wide.h"
 
 struct cman_action *cman_emit_action(struct cman_sm *sm, enum cman_action_type type)
 {
@@ -74,6 +75,11 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	action->send.dst = dst;
 	action->send.data = out->arena + out->used;
 	action->send.len = len;
+	action->send.wide = cman_msg_has_batch(msg) &&
+			    cman_is_wide_batch(sm, msg->value, msg->value_len);
+	/* A lost PROMISE does not pause wide batches, so it cannot rely on large packets. */
+	action->send.large_packets = action->send.wide && msg->type != CMAN_MSG_PROMISE &&
+				     sm->now >= sm->wide_resume_ms;
 	out->used += len;
 }
 
@@ -109,11 +115,15 @@ void cman_sm_terminate_join_refused(struct cman_sm *sm, enum cman_option option,
 
 void cman_request_decisions(struct cman_sm *sm, u32 index)
 {
+	/* A reply holds at most one wide batch, so do not delay the request for the next. */
+	bool continues = cman_member_knows_wide_batches(sm, index) &&
+			 sm->paxos.slot != sm->learn_request_slot;
 	struct cman_msg msg;
 
-	if (sm->now - sm->learn_request_ms < sm->config.heartbeat_ms / 4)
+	if (!continues && sm->now - sm->learn_request_ms < sm->config.heartbeat_ms / 4)
 		return;
 	sm->learn_request_ms = sm->now;
+	sm->learn_request_slot = sm->paxos.slot;
 	cman_msg_init(sm, &msg, CMAN_MSG_LEARN);
 	cman_send(sm, cman_bit(index), &msg);
 }
@@ -135,8 +145,13 @@ void cman_send_decisions(struct cman_sm *sm, cman_set dst, u64 slot)
 		msg.slot = next;
 		msg.value = decided->value;
 		msg.value_len = decided->len;
-		cman_send(sm, dst, &msg);
 		bytes += decided->len;
+		if (cman_is_wide_batch(sm, decided->value, decided->len)) {
+			cman_pause_wide_batches(sm);
+			/* A second one could displace this one's chunks at the receiver. */
+			bytes = CMAN_VALUE_MAX;
+		}
+		cman_send(sm, dst, &msg);
 	}
 }
 

@@ -32,7 +32,7 @@ void cman_sm_terminate_join_refused(struct cman_sm *sm, enum cman_option option,
 
 /* Request from node @index the decisions that this node has not learned yet. Rate limited. */
 void cman_request_decisions(struct cman_sm *sm, u32 index);
-/* Send the decisions after @slot to the nodes in @dst, up to about CMAN_VALUE_MAX bytes. */
+/* Send @dst the decisions after @slot, up to about CMAN_VALUE_MAX bytes or one wide batch. */
 void cman_send_decisions(struct cman_sm *sm, cman_set dst, u64 slot);
 /* Notify the sender of a packet that its incarnation is no longer a member. */
 void cman_send_evicted_msg(struct cman_sm *sm, const struct cman_from *from);

@@ -112,7 +112,8 @@ enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *v
 	enum cman_drop drop;
 
 	if (value[0] == CMAN_VALUE_BATCH)
-		return cman_batch_check(value, len);
+		return cman_batch_check(value, len, sm->config.wide_batches ? CMAN_WIDE_BATCH_MAX :
+									      CMAN_LARGE_BATCH_MAX);
 	drop = cman_view_decode(&sm->next, value, len);
 	if (drop)
 		return drop;

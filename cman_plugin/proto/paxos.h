@@ -38,7 +38,7 @@ struct cman_acceptor {
 	/* The ballot under which @value was accepted, or 0 if no value has been accepted. */
 	u64 ballot;
 	u32 len;
-	u8 value[CMAN_VALUE_MAX];
+	u8 value[CMAN_WIDE_BATCH_MAX];
 };
 
 struct cman_leader {
@@ -55,14 +55,14 @@ struct cman_leader {
 	u64 decided;
 	u32 ballot_nr;		/* highest ballot number seen */
 	u32 len;
-	u8 value[CMAN_VALUE_MAX];
+	u8 value[CMAN_WIDE_BATCH_MAX];
 };
 
 struct cman_decision {
 	u64 slot;
 	u64 generation;		/* generation of the view in which the value was decided */
 	u32 len;
-	u8 value[CMAN_VALUE_MAX];
+	u8 value[CMAN_WIDE_BATCH_MAX];
 };
 
 struct cman_paxos {

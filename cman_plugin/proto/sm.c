@@ -33,7 +33,7 @@
 #include "view.h"
 
 /* Maximum number of decisions per event. This limit bounds the length of the action list. */
-#define MAX_DECISIONS_PER_EVENT 4
+#define MAX_DECISIONS_PER_EVENT (CMAN_BATCHES_PER_EVENT - 2)
 
 void cman_sm_init(struct cman_sm *sm, const struct cman_config *config,
 		  u64 incarnation, const struct vcs_join_info *join_info,
@@ -389,10 +389,13 @@ static enum cman_drop sm_dispatch_msg(struct cman_sm *sm,
 	case CMAN_MSG_NACK:
 	case CMAN_MSG_ACCEPT:
 	case CMAN_MSG_ACCEPTED:
+	case CMAN_MSG_COMMIT:
 		return sm_recv_paxos(sm, from, msg);
 	case CMAN_MSG_DECIDE:
 		return sm_recv_decide(sm, from, msg);
 	case CMAN_MSG_LEARN:
+		if (cman_learn_msg_reports_progress(sm, from, msg))
+			cman_detect_set_learned_slot(sm, from->index, msg->slot);
 		return cman_consensus_recv_learn(sm, from, msg);
 	case CMAN_MSG_JOIN:
 		return sm_recv_join(sm, from, msg);

@@ -14,7 +14,7 @@
 #include "value.h"
 #include "wire.h"
 
-#define CMAN_RING_BYTES (CMAN_RING * CMAN_BATCH_MAX)	/* byte limit for batches in paxos.ring */
+#define CMAN_RING_BYTES (CMAN_RING * CMAN_BATCH_MAX)	/* byte limit for batches in a checkpoint */
 
 /* The sender of the packet being processed. */
 struct cman_from {
@@ -45,6 +45,7 @@ struct cman_track {
 	bool stalled;
 	bool witness;
 	bool knows_witnesses;	/* the peer can decode a nodelist that records a witness */
+	bool knows_wide_batches;
 	u32 heartbeat_ms;
 	u32 dead_threshold;
 	enum cman_option mismatch;
@@ -180,19 +181,16 @@ struct cman_submit {
 	u8 data[VCS_MSG_MAX];
 };
 
-struct cman_batch {
-	u32 len;
-	u8 data[CMAN_BATCH_MAX];
-};
-
 struct cman_agreed {
 	u64 next_seq;
 	u32 nr_submits;
 	u32 first_submit;
 	bool submit_full;
-	struct cman_submit submits[CMAN_SUBMIT_MAX];
-	/* on the coordinator: the messages submitted by each member */
-	struct cman_batch batches[CMAN_NODES_MAX];
+	u64 wide_submit_ms;	/* when the last SUBMIT was sent, if it was wide; otherwise 0 */
+	struct cman_submit submits[CMAN_WIDE_SUBMIT_MAX];
+	/* On the coordinator: each member's submitted batch, in its share of @queued. */
+	u32 queued_len[CMAN_NODES_MAX];
+	u8 queued[CMAN_BURST_BYTES];
 };
 
 struct cman_leave {
@@ -318,6 +316,8 @@ struct cman_sm {
 	u64 progress_age_ms;
 	u64 cookie;			/* last ID issued for a fence request or join query */
 	u64 learn_request_ms;		/* when this node last requested missed decisions */
+	u64 learn_request_slot;		/* paxos.slot at that time */
+	u64 wide_resume_ms;		/* until when this node creates no wide batch */
 
 	/* The current view, maintained by members.c. */
 	struct cman_state state;
@@ -339,7 +339,7 @@ struct cman_sm {
 
 	/* Scratch space for objects that are too large for the stack. */
 	struct cman_state next;
-	u8 buf[CMAN_MSG_MAX];
+	u8 buf[CMAN_WIDE_BATCH_MAX];
 };
 
 #endif /* _CMAN_PROTO_STATE_H */

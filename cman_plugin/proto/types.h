@@ -21,12 +21,19 @@
 
 #include "nodelist.h"
 
-#define CMAN_VALUE_MAX 7168		/* maximum size of a Paxos value: a view of 64 nodes */
-#define CMAN_MSG_MAX (CMAN_VALUE_MAX + 128)	/* maximum size of an encoded message */
+#define CMAN_VALUE_MAX 7168		/* maximum size of a view: 64 nodes and their nodelist */
+#define CMAN_MSG_MAX (CMAN_VALUE_MAX + 128)	/* maximum size of a message that is not wide */
 #define CMAN_BATCH_MAX 1280		/* maximum size of an encoded batch */
 #define CMAN_LARGE_BATCH_MAX (3 * CMAN_BATCH_MAX)	/* limit if config.large_batches is set */
 #define CMAN_BATCH_MAX_MSGS 48		/* maximum number of messages in a batch */
 #define CMAN_SUBMIT_MAX 16		/* limit on submitted but undelivered messages */
+
+/* The limits with config.wide_batches; see wide.h. */
+#define CMAN_WIDE_BATCH_MAX 16384	/* also the maximum size of any Paxos value */
+#define CMAN_WIDE_MSG_MAX (CMAN_WIDE_BATCH_MAX + 128)
+#define CMAN_WIDE_BATCH_MAX_MSGS 128
+#define CMAN_WIDE_SUBMIT_MAX 64
+#define CMAN_BURST_BYTES (128 * 1024)	/* limit on a batch's size times the number of members */
 
 /**
  * struct cman_config - join parameters; constant except for the nodelist and derived values
@@ -57,6 +64,8 @@
  *                      ACCEPT or in a DECIDE. Intended for lossy transports.
  * @large_batches: allow batches of three times the normal size while no member lags. Intended for
  *                 transports without a message size limit.
+ * @wide_batches: use batches of up to CMAN_WIDE_BATCH_MAX bytes if all members have this flag. The
+ *                transport must support send.wide. Such batches do not fit in a checkpoint.
  */
 struct cman_config {
 	u32 nodeid;
@@ -79,6 +88,7 @@ struct cman_config {
 	bool early_delivery;
 	bool always_send_decide;
 	bool large_batches;
+	bool wide_batches;
 };
 
 /* Minimum failure detection time, in heartbeat intervals. */
@@ -321,7 +331,8 @@ struct cman_view {
 /*
  * struct cman_action - an output of the state machine, and what the caller must do with it
  * @type: selects the member of the union
- * @send: send the same data to each node in @dst, which never includes the local node
+ * @send: send the same data to each node in @dst, which never includes the local node. If @wide is
+ *        set, split the data with cman_chunk_build(), passing @large_packets.
  * @view: publish the view
  * @agreed: deliver an agreed message from the node with ID @from
  * @quorate: report the quorum state; @have and @need are in votes
@@ -342,6 +353,8 @@ struct cman_action {
 			cman_set dst;
 			const u8 *data;
 			size_t len;
+			bool wide;
+			bool large_packets;
 		} send;
 		const struct cman_view *view;
 		const struct cman_nodelist *nodelist;
@@ -401,13 +414,14 @@ struct cman_action {
 };
 
 /* Limits on the output of one event. The simulator fails if a limit is exceeded. */
-#define CMAN_ACTIONS_MAX 384
-#define CMAN_ARENA_SIZE (6 * CMAN_MSG_MAX + 16384)
+#define CMAN_BATCHES_PER_EVENT 6	/* two that a packet teaches, and four decisions */
+#define CMAN_ACTIONS_MAX (CMAN_BATCHES_PER_EVENT * CMAN_WIDE_BATCH_MAX_MSGS + 96)
+#define CMAN_ARENA_SIZE (7 * CMAN_WIDE_MSG_MAX + 16384)
 #define CMAN_VIEWS_PER_EVENT 2
 /* Maximum bytes that one event adds to the caller's action queue, including views and messages. */
 #define CMAN_ACTIONS_SPACE (CMAN_ACTIONS_MAX * sizeof(struct cman_action) + \
 			    CMAN_VIEWS_PER_EVENT * sizeof(struct cman_view) + \
-			    16384)
+			    CMAN_BATCHES_PER_EVENT * CMAN_WIDE_BATCH_MAX)
 
 /* Why a packet was dropped, for the caller's statistics. */
 enum cman_drop {

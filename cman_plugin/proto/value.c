@@ -151,12 +151,17 @@ size_t cman_batch_start(u8 *buf)
 	return BATCH_HDR_LEN;
 }
 
+static u32 batch_max_msgs(size_t max_len)
+{
+	return max_len > CMAN_LARGE_BATCH_MAX ? CMAN_WIDE_BATCH_MAX_MSGS : CMAN_BATCH_MAX_MSGS;
+}
+
 bool cman_batch_add(u8 *buf, size_t *len, size_t max, const struct cman_agreed_msg *amsg)
 {
 	u16 nr = get_unaligned_le16(buf + 1);
 	u8 *p = buf + *len;
 
-	if (nr >= CMAN_BATCH_MAX_MSGS || max - *len < MSG_HDR_LEN + amsg->len)
+	if (nr >= batch_max_msgs(max) || max - *len < MSG_HDR_LEN + amsg->len)
 		return false;
 	put_unaligned_le32(amsg->nodeid, p);
 	put_unaligned_le64(amsg->seq, p + 4);
@@ -186,7 +191,7 @@ bool cman_batch_next(const u8 *buf, size_t len, size_t *pos, struct cman_agreed_
 	return true;
 }
 
-enum cman_drop cman_batch_check(const u8 *buf, size_t len)
+enum cman_drop cman_batch_check(const u8 *buf, size_t len, size_t max)
 {
 	struct cman_agreed_msg amsg;
 	size_t pos = 0;
@@ -194,7 +199,7 @@ enum cman_drop cman_batch_check(const u8 *buf, size_t len)
 
 	if (len < BATCH_HDR_LEN)
 		return CMAN_DROP_SHORT;
-	if (len > CMAN_LARGE_BATCH_MAX)
+	if (len > max)
 		return CMAN_DROP_LONG;
 	if (buf[0] != CMAN_VALUE_BATCH)
 		return CMAN_DROP_TYPE;
@@ -206,8 +211,7 @@ enum cman_drop cman_batch_check(const u8 *buf, size_t len)
 	}
 	if (pos != len)
 		return CMAN_DROP_SHORT;
-	if (nr != get_unaligned_le16(buf + 1) || !nr ||
-	    nr > CMAN_BATCH_MAX_MSGS)
+	if (nr != get_unaligned_le16(buf + 1) || !nr || nr > batch_max_msgs(max))
 		return CMAN_DROP_RANGE;
 	return CMAN_DROP_NONE;
 }

@@ -77,8 +77,8 @@ struct cman_agreed_msg {
  */
 size_t cman_batch_start(u8 *buf);
 bool cman_batch_add(u8 *buf, size_t *len, size_t max, const struct cman_agreed_msg *amsg);
-/* Validate a batch before iterating over it with cman_batch_next(). */
-enum cman_drop cman_batch_check(const u8 *buf, size_t len);
+/* Validate a batch that was built with at most @max, before iterating with cman_batch_next(). */
+enum cman_drop cman_batch_check(const u8 *buf, size_t len, size_t max);
 bool cman_batch_next(const u8 *buf, size_t len, size_t *pos, struct cman_agreed_msg *amsg);
 
 #endif /* _CMAN_PROTO_VALUE_H */

@@ -4,6 +4,7 @@
  * value.c encodes the Paxos values that messages carry.
  */
 #include "cursor.h"
+#include "value.h"
 #include "wire.h"
 
 /* The fields that can follow the type byte. msg_fields[] lists each message type's fields. */
@@ -56,6 +57,7 @@ static const u16 msg_fields[CMAN_MSG_END] = {
 	[CMAN_MSG_FORM_NACK] = F_FORM_BALLOT,
 	[CMAN_MSG_NODELIST] = F_VALUE,
 	[CMAN_MSG_RECONFIG] = F_VALUE,
+	[CMAN_MSG_COMMIT] = F_VIEW_ID | F_SLOT | F_BALLOT | F_DECIDED,
 };
 
 void cman_packet_header_encode(const struct cman_outer *outer, u8 *buf)
@@ -82,7 +84,7 @@ enum cman_drop cman_packet_header_decode(struct cman_outer *outer, u64 cluster, 
 
 	if (len < CMAN_OUTER_LEN + CMAN_TAG_LEN + 1)
 		return CMAN_DROP_SHORT;
-	if (len > CMAN_PACKET_MAX)
+	if (len > CMAN_LARGE_PACKET_MAX)
 		return CMAN_DROP_LONG;
 	if (cman_get_u32(&r) != CMAN_MAGIC)
 		return CMAN_DROP_MAGIC;
@@ -117,6 +119,7 @@ void cman_options_from_config(struct cman_options *options, const struct cman_co
 	options->formation_wait_ms = config->formation_wait_ms;
 	options->flags = (two_node ? CMAN_OPTF_TWO_NODE : 0) |
 			 (config->witness ? CMAN_OPTF_WITNESS : 0) | CMAN_OPTF_KNOWS_WITNESSES |
+			 (config->wide_batches ? CMAN_OPTF_WIDE_BATCHES : 0) |
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0) |
 			 (config->tie_breaker ? CMAN_OPTF_TIE_BREAKER : 0);
 }
@@ -317,6 +320,12 @@ static bool slot_or_ballot_is_invalid(u16 fields, const struct cman_msg *msg)
 	return (fields & F_ACCEPTED) && ballot_is_invalid(msg->accepted, true);
 }
 
+bool cman_msg_has_batch(const struct cman_msg *msg)
+{
+	return (msg_fields[msg->type] & F_UUID) && msg->value_len &&
+	       msg->value[0] == CMAN_VALUE_BATCH;
+}
+
 /* Return true if a field of @msg has a value that a correct node never sends. */
 static bool msg_is_out_of_range(u16 fields, const struct cman_msg *msg)
 {
@@ -329,7 +338,7 @@ static bool msg_is_out_of_range(u16 fields, const struct cman_msg *msg)
 		return true;
 	if (!(fields & F_VALUE))
 		return false;
-	if (msg->value_len > CMAN_VALUE_MAX)
+	if (msg->value_len > (cman_msg_has_batch(msg) ? CMAN_WIDE_BATCH_MAX : CMAN_VALUE_MAX))
 		return true;
 	if (fields & F_ACCEPTED)
 		return !msg->accepted != !msg->value_len;
@@ -475,5 +484,87 @@ const u8 *cman_frag_reassemble(struct cman_reassembly *reasm,
 		return NULL;
 	buf->incarnation = 0;
 	*len = buf->len;
+	return buf->data;
+}
+
+static size_t chunk_max_data_len(bool large_packets)
+{
+	return (large_packets ? CMAN_LARGE_CHUNK_BLOCKS : 1) * CMAN_BLOCK_LEN;
+}
+
+u32 cman_chunk_count(size_t len, bool large_packets)
+{
+	size_t step = chunk_max_data_len(large_packets);
+
+	return (u32)((len + step - 1) / step);
+}
+
+size_t cman_chunk_build(const u8 *data, size_t len, u64 digest, bool large_packets, u32 nr,
+			u8 *chunk)
+{
+	size_t step = chunk_max_data_len(large_packets), offset = nr * step;
+	struct cman_writer w = { .p = chunk, .max = CMAN_CHUNK_HDR_LEN + step };
+
+	cman_put_u8(&w, CMAN_CTL_CHUNK);
+	cman_put_u8(&w, (u8)(offset / CMAN_BLOCK_LEN));
+	cman_put_u16(&w, (u16)len);
+	cman_put_u64(&w, digest);
+	cman_put_bytes(&w, data + offset, min_t(size_t, len - offset, step));
+	return w.len;
+}
+
+/* Return the buffer of a message. A new message takes a free buffer, or else the older one. */
+static struct cman_chunk_buf *chunk_find_or_recycle_buf(struct cman_reassembly *reasm,
+							u64 incarnation, u64 digest, size_t len)
+{
+	struct cman_chunk_buf *buf;
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(reasm->chunk_bufs); i++) {
+		buf = &reasm->chunk_bufs[i];
+		if (buf->incarnation == incarnation && buf->digest == digest && buf->len == len) {
+			reasm->last_chunk_buf = i;
+			return buf;
+		}
+	}
+	if (reasm->chunk_bufs[reasm->last_chunk_buf].incarnation)
+		reasm->last_chunk_buf ^= 1;
+	buf = &reasm->chunk_bufs[reasm->last_chunk_buf];
+	buf->incarnation = incarnation;
+	buf->digest = digest;
+	buf->len = len;
+	buf->received = 0;
+	return buf;
+}
+
+/* Return the bitmap of the blocks that hold the first @len bytes of a message. */
+static u64 chunk_blocks_below(size_t len)
+{
+	return BIT_ULL(cman_chunk_count(len, false)) - 1;
+}
+
+const u8 *cman_chunk_reassemble(struct cman_reassembly *reasm, u64 incarnation, const u8 *chunk,
+				size_t chunk_len, size_t *len)
+{
+	struct cman_reader r = { .p = chunk, .len = chunk_len };
+	size_t offset, end, total;
+	struct cman_chunk_buf *buf;
+	u64 digest;
+
+	cman_get_u8(&r);
+	offset = (size_t)cman_get_u8(&r) * CMAN_BLOCK_LEN;
+	total = cman_get_u16(&r);
+	digest = cman_get_u64(&r);
+	end = offset + r.len;
+	if (r.error || !r.len || total > CMAN_WIDE_MSG_MAX || end > total ||
+	    (end < total && r.len % CMAN_BLOCK_LEN))
+		return NULL;
+	buf = chunk_find_or_recycle_buf(reasm, incarnation, digest, total);
+	memcpy(buf->data + offset, r.p, r.len);
+	buf->received |= chunk_blocks_below(end) & ~chunk_blocks_below(offset);
+	if (buf->received != chunk_blocks_below(total))
+		return NULL;
+	buf->incarnation = 0;
+	*len = total;
 	return buf->data;
 }

@@ -18,10 +18,12 @@
 #define CMAN_TAG_LEN		16
 #define CMAN_OUTER_LEN		64
 /*
- * Maximum packet size, small enough for any network path: every IPv4 host must accept datagrams of
- * 576 bytes, and Linux ignores a path MTU below 552.
+ * Normal maximum packet size, small enough for any network path: every IPv4 host must accept
+ * datagrams of 576 bytes, and Linux ignores a path MTU below 552.
  */
 #define CMAN_PACKET_MAX		512
+/* Limit for the first transmission of a wide batch. It fits IPv6's minimum MTU of 1280 bytes. */
+#define CMAN_LARGE_PACKET_MAX	1232
 
 /**
  * struct cman_outer - the cleartext packet header
@@ -85,6 +87,7 @@ enum cman_msg_type {
 	CMAN_MSG_FORM_NACK,
 	CMAN_MSG_NODELIST,
 	CMAN_MSG_RECONFIG,
+	CMAN_MSG_COMMIT,
 	CMAN_MSG_END
 };
 
@@ -94,6 +97,7 @@ enum cman_ctl_type {
 	CMAN_CTL_PROBE_REPLY,
 	CMAN_CTL_MISMATCH,
 	CMAN_CTL_FRAGMENT,
+	CMAN_CTL_CHUNK,
 };
 
 /*
@@ -133,6 +137,7 @@ struct cman_options {
 /* The remaining flags describe the sender, and need not match. */
 #define CMAN_OPTF_WITNESS	(1U << 3)
 #define CMAN_OPTF_KNOWS_WITNESSES (1U << 4)	/* can decode cman_node.witness */
+#define CMAN_OPTF_WIDE_BATCHES	(1U << 5)	/* knows wide batches, COMMIT and chunks */
 
 void cman_options_from_config(struct cman_options *options, const struct cman_config *config);
 /* Return the first option that differs, or CMAN_OPT_NONE. */
@@ -144,7 +149,8 @@ enum cman_option cman_options_find_mismatch(const struct cman_options *a,
  * @type: enum cman_msg_type; determines which fields are valid
  * @uuid: the cluster UUID; zero from a non-member
  * @generation: the sender's view; in DECIDE, the view that made the decision
- * @slot: HELLO, LEARN: the last decided slot; PREPARE to DECIDE: the slot concerned
+ * @slot: HELLO, LEARN: the last decided slot; PREPARE to DECIDE: the slot concerned; COMMIT: the
+ *        sender's next slot
  * @ballot: the ballot concerned; in HELLO and NACKs, the highest promised ballot
  * @ballot_incarnation: FORM_*: the proposer's incarnation
  * @accepted: PROMISE: ballot under which @value was accepted, or 0
@@ -156,7 +162,7 @@ enum cman_option cman_options_find_mismatch(const struct cman_options *a,
  * @duplicates: HELLO: nodes that have two live incarnations, as seen by the sender
  * @min_slot: HELLO: highest slot that all members reachable by the sender have learned
  * @ended: ACCEPT: acceptors that were fenced or have restarted
- * @decided: ACCEPT: last slot decided under this ballot, or 0
+ * @decided: ACCEPT, COMMIT: last slot decided under this ballot, or 0
  * @votes: HELLO: votes of the members present, including the sender
  * @in_grace: HELLO: members that are in their grace period after a loss of quorum
  * @unknown_nodeid: HELLO: an unknown node that keeps the sender from bootstrapping, or 0
@@ -209,6 +215,8 @@ struct cman_msg {
 /* Return the encoded length, or 0 if the message does not fit. */
 size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max);
 enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
+/* True if @msg, which has a valid type, carries a batch of agreed messages. */
+bool cman_msg_has_batch(const struct cman_msg *msg);
 
 #define CMAN_CTL_LEN			40
 
@@ -272,10 +280,31 @@ struct cman_frag_buf {
 	u8 data[CMAN_MSG_MAX];
 };
 
-/* Reassembly state of one peer. Two buffers allow for interleaved fragments of two messages. */
+/*
+ * A wide message would rarely arrive complete on a lossy network, so it travels as chunks instead
+ * of fragments. A chunk names its message by a digest of the contents, so that the chunks of all
+ * transmissions add up. A small packet holds one block of the message, and a large one three.
+ */
+#define CMAN_CHUNK_HDR_LEN	12
+#define CMAN_LARGE_CHUNK_BLOCKS	3
+#define CMAN_BLOCK_LEN		((CMAN_LARGE_PACKET_MAX - CMAN_OUTER_LEN - CMAN_TAG_LEN - \
+				  CMAN_CHUNK_HDR_LEN) / CMAN_LARGE_CHUNK_BLOCKS)
+
+struct cman_chunk_buf {
+	/* The sender's incarnation, or 0 if this buffer is unused. */
+	u64 incarnation;
+	u64 digest;
+	u64 received;		/* bitmap of the blocks received */
+	size_t len;		/* total length of the message */
+	u8 data[CMAN_WIDE_MSG_MAX];
+};
+
+/* Reassembly state of one peer. Two buffers allow for interleaved parts of two messages. */
 struct cman_reassembly {
 	struct cman_frag_buf bufs[2];
 	u32 next;		/* index of the entry in @bufs to reuse next */
+	u32 last_chunk_buf;	/* index of the entry in @chunk_bufs that was used last */
+	struct cman_chunk_buf chunk_bufs[2];
 };
 
 /* Return the number of packets for a message of @len bytes; 1 means no fragmentation. */
@@ -297,5 +326,16 @@ size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *frag);
 const u8 *cman_frag_reassemble(struct cman_reassembly *reasm,
 			       const struct cman_outer *outer, const u8 *frag,
 			       size_t frag_len, size_t *len);
+
+u32 cman_chunk_count(size_t len, bool large_packets);
+/*
+ * Write chunk @nr of the message @data to @chunk, and return the chunk's length. Different messages
+ * must have different values of @digest (safety.rst, P13).
+ */
+size_t cman_chunk_build(const u8 *data, size_t len, u64 digest, bool large_packets, u32 nr,
+			u8 *chunk);
+/* Like cman_frag_reassemble(), for a chunk from @incarnation. */
+const u8 *cman_chunk_reassemble(struct cman_reassembly *reasm, u64 incarnation, const u8 *chunk,
+				size_t chunk_len, size_t *len);
 
 #endif /* _CMAN_PROTO_WIRE_H */

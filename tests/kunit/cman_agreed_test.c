@@ -190,6 +190,131 @@ static void accepted_message_survives_coordinator_failure_test(struct kunit *tes
 				sm_find_action(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 
+#define BURST		12
+#define BURST_MSG_LEN	900
+
+/* Form a cluster of five nodes, so that no acceptor can deliver early. Node @old is not wide. */
+static struct sm_world *create_wide_world(struct kunit *test, u32 old)
+{
+	struct sm_world *w = sm_world_create(test, SM_NODES, false);
+	u32 n;
+
+	for (n = 0; n < SM_NODES; n++) {
+		w->config.wide_batches = n != old;
+		sm_start_node(w, n, 100 + n);
+	}
+	sm_run_ticks(w, 30);
+	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[0]).leading);
+	return w;
+}
+
+/* The first message goes into a narrow batch at once, and the others wait for its delivery. */
+static void submit_burst(struct sm_world *w, u32 n)
+{
+	u8 *data = test_alloc(w->test, BURST_MSG_LEN);
+	struct cman_event event = {
+		.type = CMAN_EV_SUBMIT,
+		.submit = { .data = data, .len = BURST_MSG_LEN },
+	};
+
+	for (data[0] = 0; data[0] < BURST; data[0]++)
+		sm_send_event(w, n, &event);
+	sm_flush_packets(w);
+}
+
+static bool has_delivered(struct sm_world *w, u32 n, u32 nr)
+{
+	return sm_find_action(&w->nodes[n], CMAN_ACT_DELIVER, nr - 1);
+}
+
+static void burst_is_decided_in_one_wide_batch_test(struct kunit *test)
+{
+	struct sm_world *w = create_wide_world(test, SM_NODES);
+	u64 slot = w->nodes[0].sm->paxos.slot;
+	u32 n;
+
+	submit_burst(w, 1);
+	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->paxos.slot, slot + 2);
+	for (n = 0; n < SM_NODES; n++) {
+		KUNIT_EXPECT_TRUE(test, has_delivered(w, n, BURST));
+		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->wide_resume_ms, 0);
+	}
+}
+
+static void old_member_keeps_batches_narrow_test(struct kunit *test)
+{
+	struct sm_world *w = create_wide_world(test, 4);
+	u64 slot = w->nodes[0].sm->paxos.slot;
+
+	submit_burst(w, 1);
+	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->paxos.slot, slot + BURST);
+	KUNIT_EXPECT_TRUE(test, has_delivered(w, 4, BURST));
+}
+
+/* A COMMIT decides only the value that was accepted under its ballot, and only from a voter. */
+static void commit_must_match_the_accepted_value_test(struct kunit *test)
+{
+	struct sm_world *w = create_wide_world(test, SM_NODES);
+	struct cman_sm *sm = w->nodes[2].sm;
+	struct cman_msg commit = {
+		.type = CMAN_MSG_COMMIT,
+		.uuid = sm->state.uuid,
+		.generation = sm->state.generation,
+	};
+
+	w->drop_type = CMAN_MSG_COMMIT;
+	submit_burst(w, 1);
+	commit.decided = sm->paxos.slot + 1;
+	commit.slot = commit.decided + 1;
+	commit.ballot = sm->paxos.acceptor.ballot + BIT_ULL(32);
+	KUNIT_EXPECT_EQ(test, sm_inject(w, 0, 2, &commit), CMAN_DROP_STALE);
+	commit.ballot = sm->paxos.acceptor.ballot;
+	sm->consensus.ended = cman_bit(0);
+	KUNIT_EXPECT_EQ(test, sm_inject(w, 0, 2, &commit), CMAN_DROP_STALE);
+	KUNIT_EXPECT_FALSE(test, has_delivered(w, 2, 2));
+	sm->consensus.ended = 0;
+	KUNIT_EXPECT_EQ(test, sm_inject(w, 0, 2, &commit), CMAN_DROP_NONE);
+	KUNIT_EXPECT_TRUE(test, has_delivered(w, 2, BURST));
+}
+
+static void member_catches_up_on_wide_batches_without_a_tick_test(struct kunit *test)
+{
+	struct sm_world *w = create_wide_world(test, SM_NODES);
+	u32 i;
+
+	w->cut[0] = BIT_ULL(4);
+	for (i = 0; i < 3; i++)
+		submit_burst(w, 1);
+	w->cut[0] = 0;
+	sm_submit(w, 1, 'x', 0);
+	sm_flush_packets(w);
+	KUNIT_EXPECT_TRUE(test, has_delivered(w, 4, 3 * BURST + 1));
+	KUNIT_EXPECT_GT(test, w->nodes[0].sm->wide_resume_ms, w->now);
+	sm_crash_node(w, 4, 15);
+	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->wide_resume_ms, 0);
+}
+
+/* A LEARN counts as progress, which rule P3 relies on, only if it is about the current view. */
+static void foreign_learn_is_no_progress_test(struct kunit *test)
+{
+	struct sm_world *w = create_wide_world(test, SM_NODES);
+	struct cman_sm *sm = w->nodes[0].sm;
+	const u64 *learned = &sm->detect.peers[4].member.slot;
+	struct cman_msg learn = {
+		.type = CMAN_MSG_LEARN,
+		.uuid = sm->state.uuid,
+		.generation = sm->state.generation,
+	};
+
+	w->cut[0] = BIT_ULL(4);
+	submit_burst(w, 1);
+	learn.slot = sm->paxos.slot;
+	sm_inject_as(w, 4, w->nodes[4].incarnation + 1, 0, &learn);
+	KUNIT_EXPECT_LT(test, *learned, learn.slot);
+	sm_inject(w, 4, 0, &learn);
+	KUNIT_EXPECT_EQ(test, *learned, learn.slot);
+}
+
 static struct kunit_case cman_agreed_cases[] = {
 	KUNIT_CASE(all_nodes_deliver_in_same_order_test),
 	KUNIT_CASE(next_proposal_replaces_lost_decide_test),
@@ -199,6 +324,11 @@ static struct kunit_case cman_agreed_cases[] = {
 	KUNIT_CASE(invalid_late_reply_is_ignored_test),
 	KUNIT_CASE(full_action_queue_defers_delivery_test),
 	KUNIT_CASE(accepted_message_survives_coordinator_failure_test),
+	KUNIT_CASE(burst_is_decided_in_one_wide_batch_test),
+	KUNIT_CASE(old_member_keeps_batches_narrow_test),
+	KUNIT_CASE(commit_must_match_the_accepted_value_test),
+	KUNIT_CASE(member_catches_up_on_wide_batches_without_a_tick_test),
+	KUNIT_CASE(foreign_learn_is_no_progress_test),
 	{}
 };
 

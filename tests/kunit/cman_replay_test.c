@@ -266,8 +266,8 @@ static void two_live_incarnations_mean_duplicate_nodeid_test(struct kunit *test)
 
 struct frag_test {
 	struct cman_reassembly reassembly;
-	u8 data[CMAN_MSG_MAX];
-	u8 frag[CMAN_PACKET_MAX];
+	u8 data[CMAN_WIDE_MSG_MAX];
+	u8 frag[CMAN_LARGE_PACKET_MAX];
 };
 
 /* Add fragment @nr of a message whose first packet has sequence number @first. */
@@ -358,6 +358,79 @@ static void invalid_fragments_are_dropped_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, w->reassembly.bufs[0].incarnation);
 }
 
+/* Add chunk @nr of the first @len bytes of the data. Returns true if that completes the message. */
+static bool add_chunk(struct kunit *test, struct frag_test *w, size_t len, u64 digest, bool large,
+		      u32 nr)
+{
+	size_t chunk_len = cman_chunk_build(w->data, len, digest, large, nr, w->frag), msg_len;
+	const u8 *message;
+
+	KUNIT_EXPECT_LE(test, CMAN_OUTER_LEN + chunk_len + CMAN_TAG_LEN,
+			large ? CMAN_LARGE_PACKET_MAX : CMAN_PACKET_MAX);
+	message = cman_chunk_reassemble(&w->reassembly, INCARNATION, w->frag, chunk_len, &msg_len);
+	if (message)
+		KUNIT_EXPECT_TRUE(test, msg_len == len && !memcmp(message, w->data, len));
+	return message;
+}
+
+/* Every other large chunk is lost, and the retransmission in small chunks fills the gaps. */
+static void chunks_of_all_transmissions_add_up_test(struct kunit *test)
+{
+	struct frag_test *w = frag_test_create(test);
+	u32 nr, completed;
+	size_t len;
+
+	for (len = CMAN_WIDE_MSG_MAX; len > CMAN_BATCH_MAX; len -= 172) {
+		completed = 0;
+		for (nr = 0; nr < cman_chunk_count(len, true); nr += 2)
+			KUNIT_EXPECT_FALSE(test, add_chunk(test, w, len, 1, true, nr));
+		for (nr = 0; nr < cman_chunk_count(len, false); nr++)
+			if (nr / CMAN_LARGE_CHUNK_BLOCKS % 2)
+				completed += add_chunk(test, w, len, 1, false, nr);
+		KUNIT_EXPECT_EQ(test, completed, 1);
+	}
+}
+
+static void chunks_of_different_messages_do_not_mix_test(struct kunit *test)
+{
+	struct frag_test *w = frag_test_create(test);
+
+	KUNIT_EXPECT_FALSE(test, add_chunk(test, w, 2000, 1, true, 0));
+	KUNIT_EXPECT_FALSE(test, add_chunk(test, w, 2000, 2, true, 1));
+	KUNIT_EXPECT_TRUE(test, add_chunk(test, w, 2000, 1, true, 1));
+	/* A third message takes the free buffer, and a fourth displaces the older of the two. */
+	KUNIT_EXPECT_FALSE(test, add_chunk(test, w, 2000, 3, true, 0));
+	KUNIT_EXPECT_FALSE(test, add_chunk(test, w, 2000, 4, true, 0));
+	KUNIT_EXPECT_TRUE(test, add_chunk(test, w, 2000, 3, true, 1));
+	KUNIT_EXPECT_FALSE(test, add_chunk(test, w, 2000, 2, true, 0));
+}
+
+static void invalid_chunks_are_dropped_test(struct kunit *test)
+{
+	static const struct {
+		u8 block;
+		u16 total;
+		size_t len;
+	} chunks[] = {
+		{ 0, 2000, CMAN_CHUNK_HDR_LEN - 1 },
+		{ 0, 2000, CMAN_CHUNK_HDR_LEN },
+		{ 0, 2000, CMAN_CHUNK_HDR_LEN + CMAN_BLOCK_LEN - 1 },
+		{ 5, 2000, CMAN_CHUNK_HDR_LEN + CMAN_BLOCK_LEN },
+		{ 0, CMAN_WIDE_MSG_MAX + 1, CMAN_CHUNK_HDR_LEN + CMAN_BLOCK_LEN },
+	};
+	struct frag_test *w = frag_test_create(test);
+	size_t len;
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(chunks); i++) {
+		w->frag[1] = chunks[i].block;
+		put_unaligned_le16(chunks[i].total, w->frag + 2);
+		KUNIT_EXPECT_NULL(test, cman_chunk_reassemble(&w->reassembly, INCARNATION, w->frag,
+							      chunks[i].len, &len));
+		KUNIT_EXPECT_EQ_MSG(test, w->reassembly.chunk_bufs[0].incarnation, 0, "row %u", i);
+	}
+}
+
 static struct kunit_case cman_replay_cases[] = {
 	KUNIT_CASE(old_duplicate_packet_is_not_recent_test),
 	KUNIT_CASE(packets_before_the_first_reply_are_dropped_test),
@@ -375,6 +448,9 @@ static struct kunit_case cman_replay_cases[] = {
 	KUNIT_CASE(reversed_fragments_are_reassembled_test),
 	KUNIT_CASE(interleaved_fragments_are_reassembled_test),
 	KUNIT_CASE(invalid_fragments_are_dropped_test),
+	KUNIT_CASE(chunks_of_all_transmissions_add_up_test),
+	KUNIT_CASE(chunks_of_different_messages_do_not_mix_test),
+	KUNIT_CASE(invalid_chunks_are_dropped_test),
 	{ }
 };
 

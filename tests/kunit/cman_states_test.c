@@ -203,6 +203,7 @@ static const struct {
 	/* NODELIST and RECONFIG are dropped, because the test never sends CMAN_EV_STORED. */
 	ROW(NODELIST, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(RECONFIG, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
+	ROW(COMMIT, ALL(STATE), ALL(STATE), ALL(NONE), ALL(STATE)),
 };
 
 static void every_message_type_in_every_state_test(struct kunit *test)

@@ -244,12 +244,12 @@ static void out_of_range_field_is_rejected_test(struct kunit *test)
 
 static bool msg_type_has_slot(u8 type)
 {
-	return type >= CMAN_MSG_HELLO && type <= CMAN_MSG_LEARN;
+	return (type >= CMAN_MSG_HELLO && type <= CMAN_MSG_LEARN) || type == CMAN_MSG_COMMIT;
 }
 
 static bool msg_type_has_ballot(u8 type)
 {
-	return (type >= CMAN_MSG_HELLO && type <= CMAN_MSG_ACCEPTED) ||
+	return (type >= CMAN_MSG_HELLO && type <= CMAN_MSG_ACCEPTED) || type == CMAN_MSG_COMMIT ||
 	       (type >= CMAN_MSG_FORM_PREPARE && type <= CMAN_MSG_FORM_NACK);
 }
 
@@ -364,7 +364,7 @@ static void outer_header_is_validated_test(struct kunit *test)
 			CMAN_DROP_CLUSTER);
 	for (i = 0; i < PACKET_MIN; i++)
 		KUNIT_EXPECT_EQ(test, cman_packet_header_decode(&out, 1, buf, i), CMAN_DROP_SHORT);
-	KUNIT_EXPECT_EQ(test, cman_packet_header_decode(&out, 1, buf, CMAN_PACKET_MAX + 1),
+	KUNIT_EXPECT_EQ(test, cman_packet_header_decode(&out, 1, buf, CMAN_LARGE_PACKET_MAX + 1),
 			CMAN_DROP_LONG);
 	/* A corrupt magic number, version, flag or reserved byte makes the header invalid. */
 	for (i = 0; i < ARRAY_SIZE(fixed); i++) {
@@ -477,13 +477,13 @@ static void batch_holds_messages_up_to_limit_test(struct kunit *test)
 	size_t len = cman_batch_start(buf), pos = 0;
 	u32 n = 0;
 
-	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len));
+	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len, CMAN_BATCH_MAX));
 	agreed.len = VCS_MSG_MAX;
 	KUNIT_EXPECT_TRUE(test, cman_batch_add(buf, &len, CMAN_BATCH_MAX, &agreed));
 	KUNIT_EXPECT_FALSE(test, cman_batch_add(buf, &len, CMAN_BATCH_MAX, &agreed));
-	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE, cman_batch_check(buf, len));
-	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len - 1));
-	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len + 1));
+	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE, cman_batch_check(buf, len, CMAN_BATCH_MAX));
+	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len - 1, CMAN_BATCH_MAX));
+	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len + 1, CMAN_BATCH_MAX));
 
 	len = cman_batch_start(buf);
 	agreed.len = 1;
@@ -493,7 +493,7 @@ static void batch_holds_messages_up_to_limit_test(struct kunit *test)
 		n++;
 	}
 	KUNIT_EXPECT_EQ(test, n, CMAN_BATCH_MAX_MSGS);
-	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE, cman_batch_check(buf, len));
+	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE, cman_batch_check(buf, len, CMAN_BATCH_MAX));
 	for (n = 0; cman_batch_next(buf, len, &pos, &agreed); n++) {
 		KUNIT_EXPECT_EQ(test, agreed.seq, n + 1);
 		KUNIT_EXPECT_EQ(test, agreed.data[0], n);
@@ -511,21 +511,21 @@ static void malformed_batch_is_rejected_test(struct kunit *test)
 
 	len = cman_batch_start(buf);
 	cman_batch_add(buf, &len, sizeof(buf), &agreed);
-	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_NONE);
+	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len, CMAN_BATCH_MAX), CMAN_DROP_NONE);
 	buf[1]++;
-	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len, CMAN_BATCH_MAX), CMAN_DROP_RANGE);
 	buf[1]--;
 	buf[0] = CMAN_VALUE_VIEW;
-	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_TYPE);
+	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len, CMAN_BATCH_MAX), CMAN_DROP_TYPE);
 	buf[0] = CMAN_VALUE_BATCH;
 	buf[3] = 0;	/* corrupt the node ID */
-	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len, CMAN_BATCH_MAX), CMAN_DROP_RANGE);
 	buf[3] = 1;
 	buf[15]++;	/* corrupt the length */
-	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_SHORT);
+	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len, CMAN_BATCH_MAX), CMAN_DROP_SHORT);
 	buf[16] = 0xff;
-	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_SHORT);
-	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, 2), CMAN_DROP_SHORT);
+	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len, CMAN_BATCH_MAX), CMAN_DROP_SHORT);
+	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, 2, CMAN_BATCH_MAX), CMAN_DROP_SHORT);
 }
 
 static struct kunit_case cman_wire_cases[] = {

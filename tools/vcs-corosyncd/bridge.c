@@ -241,7 +241,7 @@ int node_batch_wait_ms(const struct node *node)
 	if (node->sm.paxos.leader.phase != CMAN_LEADING || now >= node->batch_until_ms)
 		return 0;
 	cman_for_each(i, node->sm.all)
-		if (node->sm.agreed.batches[i].len)
+		if (node->sm.agreed.queued_len[i])
 			here |= cman_bit(i);
 	if (node->nr_given < node->nr_submits)
 		here |= cman_bit(node->sm.self);

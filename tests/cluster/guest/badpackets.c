@@ -104,7 +104,7 @@ static void send_altered_packets(const struct capture *c)
 	send_packet_copies("replay", c, c->len);
 	send_packet_copies("short", c, 1);
 	send_packet_copies("short", c, CMAN_OUTER_LEN + CMAN_TAG_LEN);
-	send_packet_copies("long", c, CMAN_PACKET_MAX + 1);
+	send_packet_copies("long", c, CMAN_LARGE_PACKET_MAX + 1);
 	send_packet_copies("long", c, sizeof(buf));
 	copy_packet(c)[0] ^= 1;
 	send_packet_copies("magic", c, c->len);

@@ -89,6 +89,8 @@ int main(int argc, char **argv)
 	save_seed("view", 0, 1, false, value, encode_view(value, sizeof(value)));
 	msg.value_len = encode_batch(value, sizeof(value));
 	save_seed("batch", 0, 1, false, value, msg.value_len);
+	save_seed("chunk", 0, 0, false, buf,
+		  cman_chunk_build(value, msg.value_len, 1, false, 0, buf));
 	for (msg.type = 1; msg.type < CMAN_MSG_END; msg.type++) {
 		if (msg.type == CMAN_MSG_NODELIST)
 			msg.value_len = encode_nodelist(value, sizeof(value));

@@ -20,7 +20,7 @@ enum target { MESSAGES, VALUES, DISCOVERING, MEMBER, NR_TARGETS };
 
 static unsigned long inputs[NR_TARGETS], accepted[NR_TARGETS];
 
-/* Feeds @data to fragment reassembly, whose state persists from one input to the next. */
+/* Feeds @data to fragment and chunk reassembly, whose state persists from one input to the next. */
 static void fuzz_fragment(const u8 *data, size_t len)
 {
 	static struct cman_reassembly reassembly;
@@ -30,14 +30,17 @@ static void fuzz_fragment(const u8 *data, size_t len)
 
 	while (message && msg_len--)
 		sum += message[msg_len];
-	if (sum > 255 * CMAN_MSG_MAX)
+	message = cman_chunk_reassemble(&reassembly, 1, data, len, &msg_len);
+	while (message && msg_len--)
+		sum += message[msg_len];
+	if (sum > 255 * (CMAN_MSG_MAX + CMAN_WIDE_MSG_MAX))
 		abort();
 }
 
 /* A decoded message must encode to the same bytes. */
 static void fuzz_message(const u8 *data, size_t len)
 {
-	static u8 buf[CMAN_MSG_MAX + 256];
+	static u8 buf[CMAN_WIDE_MSG_MAX + 256];
 	struct cman_outer outer;
 	struct cman_ctl ctl;
 	struct cman_msg msg;
@@ -68,11 +71,11 @@ static void fuzz_paxos_value(const u8 *data, size_t len)
 			abort();
 		accepted[VALUES]++;
 	}
-	if (cman_batch_check(data, len))
+	if (cman_batch_check(data, len, CMAN_WIDE_BATCH_MAX))
 		return;
 	while (cman_batch_next(data, len, &pos, &agreed))
 		sum += agreed.data[agreed.len - 1];
-	if (pos != len || sum > 255 * CMAN_BATCH_MAX_MSGS)
+	if (pos != len || sum > 255 * CMAN_WIDE_BATCH_MAX_MSGS)
 		abort();
 	accepted[VALUES]++;
 }
@@ -100,6 +103,7 @@ static void sm_start(struct cman_sm *sm, struct cman_config *config, bool as_mem
 	*config = (struct cman_config){
 		.nodeid = 1, .heartbeat_ms = TICK_MS,
 		.dead_threshold = 10, .stall_ms = 1000, .formation_wait_ms = 2000,
+		.wide_batches = true,
 	};
 	cman_nodelist_add(&config->nodes, 1, as_member ? 3 : 1);
 	cman_nodelist_add(&config->nodes, 2, 1);

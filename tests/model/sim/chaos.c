@@ -71,6 +71,10 @@ static void choose_fault_rates(struct sim *sim)
 	sim->rejoin_ms = 3000;
 	sim->slow_io = sim_random_below(sim, 80);
 	sim->chaos_ms = 500 + sim_random_below(sim, 5000);
+	if (sim->wide) {
+		sim->old_release = sim_chance(sim, 400) ? 250 : 0;
+		sim->small_mtu = sim_chance(sim, 250) ? sim_random(sim) : 0;
+	}
 	if (sim->storage_fence) {
 		/* Make it likely that two nodes fence each other at the same time. */
 		sim->fence_ms = 3000;
@@ -294,6 +298,11 @@ void sim_stop_faults(struct sim *sim)
 	sim->reorder = 0;
 	sim->fence_fail = 0;
 	sim->unfenceable = 0;
+	/* With long round trips, narrow batches could not carry the backlog of bursts in time. */
+	if (sim->wide && sim->delay_max > 10) {
+		sim_trace(sim, NULL, "the maximum delay drops from %u to 10 ms", sim->delay_max);
+		sim->delay_max = 10;
+	}
 	for (i = 0; i < sim->n; i++)
 		sim_boot(sim, i);
 	if (sim->lone_node)

@@ -56,8 +56,7 @@ void sim_daemon_restart(struct sim *sim, struct sim_inc *inc)
 	if (!inc->checkpoint_len || inc->sm->role == CMAN_ROLE_ENDED || inc->sm->leave.lingering)
 		return;
 	for (i = 0; i < nr; i++)
-		submits[i] = own->submits[(own->first_submit + i) %
-					  CMAN_SUBMIT_MAX];
+		submits[i] = own->submits[(own->first_submit + i) % ARRAY_SIZE(own->submits)];
 	model_cover("daemon restart", 1);
 	sim_trace(sim, inc, "daemon restarts");
 	memcpy(uuid.id, random, VCS_UUID_LEN);

@@ -47,23 +47,40 @@ void sim_leave(struct sim *sim, const struct sim_event *event)
 		sim_feed_event(sim, inc, &in);
 }
 
-/* Submits a numbered test message, as a consumer would, and schedules the next submission. */
+/* Submits a numbered test message, as a consumer would. Returns true if it was accepted. */
+static bool submit_numbered_msg(struct sim *sim, struct sim_inc *inc, u32 large_chance)
+{
+	struct cman_event in = { .type = CMAN_EV_SUBMIT };
+	u8 data[VCS_MSG_MAX];
+
+	memset(data, (u8)inc->app_seq, sizeof(data));
+	data[0] = SIM_MSG_APP;
+	put_unaligned_le64(inc->app_seq + 1, data + 1);
+	in.submit.data = data;
+	in.submit.len = sim_chance(sim, large_chance) ? VCS_MSG_MAX :
+							9 + sim_random_below(sim, 100);
+	sim_feed_event(sim, inc, &in);
+	if (!inc->up || sim->actions.result)
+		return false;
+	inc->app_seq++;
+	return true;
+}
+
+/* Submits a test message, or with --wide sometimes a burst, and schedules the next submission. */
 void sim_submit_consumer_msg(struct sim *sim, struct sim_inc *inc)
 {
-	u8 data[VCS_MSG_MAX] = { 1 };
-	struct cman_event in = { .type = CMAN_EV_SUBMIT };
+	u32 nr = 1, large_chance = 100;
 
 	sim_schedule_event(sim, SIM_SUBMIT, sim->now + 20 + sim_random_below(sim, 800))->inc =
 		inc->id;
 	if (!inc->core->joined || inc->paused_until > sim->now || inc->stalled_until > sim->now)
 		return;
-	put_unaligned_le64(inc->app_seq + 1, data + 1);
-	in.submit.data = data;
-	in.submit.len = sim_chance(sim, 100) ? VCS_MSG_MAX :
-					       9 + sim_random_below(sim, 100);
-	sim_feed_event(sim, inc, &in);
-	if (inc->up && !sim->actions.result)
-		inc->app_seq++;
+	if (sim->wide && !sim->healed && sim_chance(sim, 100)) {
+		nr += sim_random_below(sim, 80);
+		large_chance = sim_chance(sim, 500) ? 0 : 400;
+	}
+	while (nr-- && submit_numbered_msg(sim, inc, large_chance))
+		;
 }
 
 static void deliver_admission_reply(struct sim *sim, const struct sim_event *event)
@@ -202,6 +219,16 @@ static void require_coverage(const struct sim *sim)
 		model_require_coverage("removal at the failure timeout");
 		return;
 	}
+	if (sim->wide) {
+		model_require_coverage("wide SUBMIT");
+		model_require_coverage("wide ACCEPT");
+		model_require_coverage("wide ACCEPT resent");
+		model_require_coverage("wide batch in a PROMISE");
+		model_require_coverage("wide batch for a lagging member");
+		model_require_coverage("large packet exceeds the MTU");
+		model_require_coverage("view of old and new releases");
+		return;
+	}
 	if (sim->lost_witness) {
 		model_require_coverage("resumed without the witness");
 		model_require_coverage("witness with an abandoned view");
@@ -278,6 +305,8 @@ static bool setup_simulation(void)
 
 	simulation.reconfig |= simulation.power_cuts || simulation.lost_witness;
 	require_coverage(&simulation);
+	if (simulation.wide && simulation.daemon)
+		return false;
 	return !nodes || (nodes >= 2 && nodes <= SIM_NODES && !simulation.reconfig);
 }
 
@@ -302,6 +331,8 @@ int main(int argc, char **argv)
 		  &simulation.lost_witness, NULL },
 		{ "detection", "inject one fault, and check when its victims are removed",
 		  &simulation.detection, NULL },
+		{ "wide", "send bursts in wide batches, beside nodes of an older release",
+		  &simulation.wide, NULL },
 		{ "nodes", "use this number of nodes", NULL, &simulation.force_nodes },
 		{ }
 	};

@@ -2,7 +2,8 @@
 /*
  * The network: loss, duplication, delay, reordering, links cut in one or both directions, and an
  * attacker who replays captured packets much later. Half of the seeds enable the replay protection
- * of vcs_cman, and only those seeds have the attacker.
+ * of vcs_cman, and only those seeds have the attacker. A wide message travels as chunks, each of
+ * which has a fate of its own.
  */
 #include <stdlib.h>
 #include "sim.h"
@@ -83,6 +84,28 @@ void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data
 	}
 }
 
+void sim_transmit_chunks(struct sim *sim, struct sim_inc *from, u64 dst,
+			 const struct cman_action *action)
+{
+	const u8 *data = action->send.data;
+	size_t len = action->send.len;
+	bool large = action->send.large_packets;
+	u64 digest = sim_digest_bytes(data, len);
+	u8 chunk[CMAN_LARGE_PACKET_MAX];
+	u32 nr;
+
+	model_cover("wide SUBMIT", data[0] == CMAN_MSG_SUBMIT);
+	model_cover("wide ACCEPT", data[0] == CMAN_MSG_ACCEPT && large);
+	model_cover("wide ACCEPT resent", data[0] == CMAN_MSG_ACCEPT && !large);
+	model_cover("wide batch in a PROMISE", data[0] == CMAN_MSG_PROMISE);
+	model_cover("wide batch for a lagging member", data[0] == CMAN_MSG_DECIDE);
+	model_cover("large packet exceeds the MTU", large && (dst & sim->small_mtu));
+	sim_adversary_inspect_msg(sim, from->node, data, len);
+	for (nr = 0; nr < cman_chunk_count(len, large); nr++)
+		sim_transmit(sim, from, large ? dst & ~sim->small_mtu : dst, chunk,
+			     cman_chunk_build(data, len, digest, large, nr, chunk));
+}
+
 /*
  * Applies the replay check of vcs_cman. Where the module would probe the sender, the simulator
  * assumes that the probe was answered. The protocol therefore sees some replayed packets that the
@@ -146,6 +169,13 @@ void sim_receive(struct sim *sim, const struct sim_event *event)
 	in.packet.len = event->len;
 	if (sim->use_replay && !passes_replay_check(sim, inc, event))
 		return;
+	if (event->data[0] == CMAN_CTL_CHUNK && inc->reassembly) {
+		in.packet.data = cman_chunk_reassemble(&inc->reassembly[event->from],
+						       event->incarnation, event->data, event->len,
+						       &in.packet.len);
+		if (!in.packet.data)
+			return;
+	}
 	sim_feed_event(sim, inc, &in);
 	sim_reply_to_unknown_node(sim, inc, event);
 }

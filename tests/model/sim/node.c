@@ -80,6 +80,9 @@ void sim_incarnation_start(struct sim *sim, u32 node)
 	inc->witness = sim->witnesses & BIT_ULL(node);
 	inc->unmounted = inc->witness || (sim->unmounted & BIT_ULL(node));
 	config.witness = inc->witness;
+	config.wide_batches = sim->wide && !sim_chance(sim, sim->old_release);
+	if (config.wide_batches)
+		inc->reassembly = zalloc(sim->n * sizeof(*inc->reassembly));
 	sim_lone_node_set_nodelist(sim, node, &config);
 	cman_sm_init(inc->sm, &config, inc->incarnation, &info, &uuid, sim->now);
 	inc->nodelist = config.nodes;
@@ -112,6 +115,8 @@ void sim_incarnation_end(struct sim *sim, struct sim_inc *inc)
 	discard_queued_actions(inc);
 	free(inc->sm);
 	free(inc->core);
+	free(inc->reassembly);
+	inc->reassembly = NULL;
 	inc->sm = NULL;
 	inc->core = NULL;
 	inc->up = false;
@@ -259,9 +264,9 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 	bool daemon_faults = sim->daemon && !sim->healed &&
 			     (!sim->calm_at || sim->now < sim->calm_at);
 	struct cman_checkpoint_mark mark;
-	bool proposes = false;
+	u32 crash_chance = 0;
 	const char *broken;
-	u64 version;
+	u64 version, dst;
 	u32 i;
 
 	/* The daemon may restart between two events. */
@@ -298,12 +303,14 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 		sim_check_action(sim, inc, action);
 		switch (action->type) {
 		case CMAN_ACT_SEND:
-			sim_transmit(sim, inc,
-				     sim_indexes_to_machines(sim, &inc->sm->config.nodes,
-							     action->send.dst),
-				     action->send.data, action->send.len);
+			dst = sim_indexes_to_machines(sim, &inc->sm->config.nodes,
+						      action->send.dst);
+			if (action->send.wide)
+				sim_transmit_chunks(sim, inc, dst, action);
+			else
+				sim_transmit(sim, inc, dst, action->send.data, action->send.len);
 			if (action->send.data[0] == CMAN_MSG_ACCEPT)
-				proposes = true;
+				crash_chance = action->send.wide ? 30 : 4;
 			if (action->send.data[0] == CMAN_MSG_HELLO &&
 			    (sim->lone_node || sim->reconfig)) {
 				inc->hello_len = action->send.len;
@@ -328,8 +335,9 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 		}
 	}
 	/* Sometimes crash a coordinator right after it has sent a proposal. */
-	if (proposes && !sim->healed && !sim->scripted && !sim->fault_free && !sim->power_cuts &&
-	    !sim->lost_witness && !sim->detection && sim_chance(sim, 4)) {
+	if (crash_chance && !sim->healed && !sim->scripted && !sim->fault_free &&
+	    !sim->power_cuts && !sim->lost_witness && !sim->detection &&
+	    sim_chance(sim, crash_chance)) {
 		u32 node = inc->node;
 
 		sim_crash(sim, node);

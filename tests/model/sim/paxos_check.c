@@ -7,6 +7,7 @@
  *  - A view is proposed only after each remaining member has learned all earlier decisions, and
  *    after the core has admitted the view's joiners since the last decision.
  *  - A joiner accepts its first view only if the view has the nonce of the latest challenge.
+ *  - A member of an older release gets neither a wide batch nor a COMMIT.
  *
  * These checks catch a bug in the step where it occurs, even in runs where the bug never affects a
  * consumer.
@@ -27,7 +28,7 @@ struct sim_ballot {
 	struct sim_ballot *next;
 };
 
-static u64 digest_bytes(const u8 *data, size_t len)
+u64 sim_digest_bytes(const u8 *data, size_t len)
 {
 	u64 d = len;
 
@@ -146,7 +147,7 @@ static void mark_excused_witnesses(struct sim *sim, const struct sim_inc *propos
 
 static void record_proposal(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
 {
-	u64 value = digest_bytes(msg->value, msg->value_len);
+	u64 value = sim_digest_bytes(msg->value, msg->value_len);
 	struct sim_ballot *ballot, *other;
 	struct sim_ballot **slot = ballot_bucket(sim, msg->slot);
 	static struct cman_state next;
@@ -204,7 +205,7 @@ static void record_accepted(struct sim *sim, const struct sim_inc *inc, const st
  */
 static void check_decide_msg(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
 {
-	u64 value = digest_bytes(msg->value, msg->value_len);
+	u64 value = sim_digest_bytes(msg->value, msg->value_len);
 	const struct sim_ballot *ballot;
 
 	if (msg->slot <= inc->announced_slot || !msg->generation)
@@ -238,15 +239,33 @@ static void record_current_view(struct sim *sim, struct sim_inc *inc, const stru
 
 	if (!inc->view && view->generation > 1)
 		check_first_view_nonce(inc);
-	inc->view = digest_bytes(view->uuid.id, sizeof(view->uuid.id)) ^
+	inc->view = sim_digest_bytes(view->uuid.id, sizeof(view->uuid.id)) ^
 		     view->generation;
 	inc->acceptors = 0;
 	for (i = 0; i < view->nr_members; i++) {
 		u32 node = sim_node_index(sim, view->members[i].nodeid);
+		const struct sim_inc *other;
 
 		inc->view = sim_hash64(inc->view ^ view->members[i].incarnation);
 		inc->acceptors |= BIT_ULL(node);
 		inc->acceptor_incs[node] = view->members[i].incarnation;
+		other = sim_current_incarnation(sim, node);
+		model_cover("view of old and new releases", other &&
+			    other->sm->config.wide_batches != inc->sm->config.wide_batches);
+	}
+}
+
+static void check_recipients_know_wide_batches(struct sim *sim, const struct sim_inc *inc,
+					       const struct cman_action *action)
+{
+	u32 i;
+
+	cman_for_each(i, sim_indexes_to_machines(sim, &inc->sm->config.nodes, action->send.dst)) {
+		const struct sim_inc *to = sim_current_incarnation(sim, i);
+
+		if (to && to->incarnation == inc->acceptor_incs[i] && !to->sm->config.wide_batches)
+			model_fail("incarnation %u sends the wide form to an older release",
+				   inc->id);
 	}
 }
 
@@ -254,7 +273,10 @@ static void check_sent_msg(struct sim *sim, struct sim_inc *inc, const struct cm
 {
 	struct cman_msg msg;
 
+	if (action->send.wide || action->send.data[0] == CMAN_MSG_COMMIT)
+		check_recipients_know_wide_batches(sim, inc, action);
 	switch (action->send.data[0]) {
+	case CMAN_MSG_COMMIT:
 	case CMAN_MSG_ACCEPT:
 	case CMAN_MSG_ACCEPTED:
 	case CMAN_MSG_DECIDE:
@@ -269,7 +291,8 @@ static void check_sent_msg(struct sim *sim, struct sim_inc *inc, const struct cm
 	} else if (msg.type == CMAN_MSG_DECIDE) {
 		check_decide_msg(sim, inc, &msg);
 	} else {
-		record_proposal(sim, inc, &msg);
+		if (msg.type == CMAN_MSG_ACCEPT)
+			record_proposal(sim, inc, &msg);
 		check_implied_decision(sim, inc, &msg);
 	}
 }

@@ -183,6 +183,7 @@ struct sim_inc {
 	struct cman_sm *sm;
 	struct sim_core *core;
 	struct cman_replay replay[SIM_NODES];
+	struct cman_reassembly *reassembly;	/* one for each sender, if it knows wide batches */
 	u8 checkpoint[CMAN_CHECKPOINT_MAX];	/* restored after a daemon restart */
 	size_t checkpoint_len;
 	bool just_saved;	/* the last event saved a checkpoint */
@@ -239,6 +240,8 @@ struct sim {
 	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
 	bool power_cuts;	/* --power-cuts; implies @reconfig */
 	bool witness;		/* --witness */
+	bool wide;		/* --wide */
+	u32 old_release;	/* incarnations that do not know wide batches, per mille */
 	bool lost_witness;	/* --lost-witness; implies @reconfig */
 	bool detection;		/* --detection */
 	u64 witnesses;		/* the machines that start as witnesses */
@@ -267,6 +270,7 @@ struct sim {
 	bool cut[SIM_NODES][SIM_NODES];
 	u32 slow[SIM_NODES];	/* extra delay in ms, by sender */
 	u32 loss;		/* packet loss, per mille */
+	u64 small_mtu;		/* machines that never receive a large packet */
 	u32 dup;
 	u32 reorder;
 	u32 delay_max;
@@ -314,6 +318,8 @@ void sim_heap_free(struct sim *sim);
 
 /* net.c */
 void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data, size_t len);
+void sim_transmit_chunks(struct sim *sim, struct sim_inc *from, u64 dst,
+			 const struct cman_action *action);
 void sim_receive(struct sim *sim, const struct sim_event *event);
 void sim_replay_captured(struct sim *sim);
 
@@ -381,6 +387,7 @@ u32 sim_find_or_add_uuid(struct sim *sim, const struct vcs_uuid *uuid);
 u32 sim_node_index(const struct sim *sim, u32 nodeid);	/* returns the machine index */
 
 /* paxos_check.c */
+u64 sim_digest_bytes(const u8 *data, size_t len);
 void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_action *action);
 
 /* chaos.c */

@@ -12,7 +12,8 @@ OPTIONS = {'plain': [], 'daemon': ['--daemon'], 'reconfig': ['--reconfig'],
            'witness': ['--witness'], 'power-cuts': ['--power-cuts', '--even-splits'],
            'power-cuts-witness': ['--power-cuts', '--witness'], 'lost-witness': ['--lost-witness'],
            'reconfig-witness': ['--even-splits', '--reconfig', '--witness'],
-           'detection': ['--detection']}
+           'detection': ['--detection'],
+           'wide': ['--wide', '--even-splits'], 'wide-reconfig': ['--wide', '--reconfig']}
 
 # The first seed and the number of seeds. Each range triggers all required coverage events. The
 # mutation tests in tests/mutants rely on these ranges to detect their mutants.
@@ -20,7 +21,8 @@ FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
                'daemon-reconfig': (1, 30), 'even-splits': (1, 250),
                'even-splits-reconfig': (421, 80), 'timeouts': (421, 80),
                'witness': (1, 250), 'power-cuts': (1, 400), 'power-cuts-witness': (1, 300),
-               'lost-witness': (1, 200), 'reconfig-witness': (421, 80), 'detection': (1, 200)}
+               'lost-witness': (1, 200), 'reconfig-witness': (421, 80), 'detection': (1, 200),
+               'wide': (1, 60), 'wide-reconfig': (421, 20)}
 
 # Seeds that once exposed a real bug, or that are needed to detect a mutant.
 REGRESSION_SEEDS = {
@@ -36,7 +38,8 @@ REGRESSION_SEEDS = {
 SEEDS_PER_SECOND = {'plain': 32, 'daemon': 26, 'reconfig': 14, 'daemon-reconfig': 16,
                     'even-splits': 32, 'even-splits-reconfig': 14, 'timeouts': 14,
                     'witness': 32, 'power-cuts': 80, 'power-cuts-witness': 100,
-                    'lost-witness': 50, 'reconfig-witness': 14, 'detection': 80}
+                    'lost-witness': 50, 'reconfig-witness': 14, 'detection': 80,
+                    'wide': 16, 'wide-reconfig': 8}
 
 
 @pytest.fixture
