@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * cpgbench NODES COUNT SIZE WINDOW: the equivalent of bench_messages on plain libcpg. One process
- * on each of NODES nodes multicasts COUNT messages of SIZE bytes, with at most WINDOW in flight.
- * Each process prints two CLOCK_MONOTONIC times in nanoseconds: when one message from each node had
- * been delivered, and when all messages had been delivered.
+ * cpgbench NODES COUNT SIZE WINDOW [SENDER]: the equivalent of the lab's flood and of
+ * bench_messages on plain libcpg. One process on each of NODES nodes multicasts COUNT messages of
+ * SIZE bytes, with at most WINDOW in flight. With SENDER, the other nodes send only their first
+ * message. Each process prints two CLOCK_MONOTONIC times in nanoseconds: when one message from each
+ * node had been delivered, and when all messages had been delivered.
  */
 #include <corosync/cpg.h>
 #include <err.h>
@@ -14,13 +15,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 /* Retry interval while corosync's queue is full. */
 #define RETRY_MS	1
+/* Leaving is an agreed message too, and must not delay the nodes that are still sending. */
+#define LINGER_US	50000
 
 static cpg_handle_t cpg;
 static uint32_t self;
-static unsigned long nodes, count, size, window;
+static unsigned long nodes, count, size, window, sender, total;
 static unsigned long members, nr_all, nr_own;
 static unsigned long long begin_ns, end_ns;
 
@@ -46,7 +50,7 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *group,
 		nr_own++;
 	if (nr_all == nodes)
 		begin_ns = now_ns();
-	if (nr_all == nodes * count)
+	if (nr_all == total)
 		end_ns = now_ns();
 }
 
@@ -86,7 +90,7 @@ static void join_group(void)
 
 static bool window_allows_send(unsigned long sent)
 {
-	if (sent == count)
+	if (sent == (!sender || sender == self ? count : 1))
 		return false;
 	if (!sent)
 		return members == nodes;
@@ -116,7 +120,7 @@ static void run_benchmark(const char *data)
 	bool full;
 
 	exit_on_error(cpg_fd_get(cpg, &poller.fd), "cpg_fd_get");
-	while (nr_all < nodes * count) {
+	while (nr_all < total) {
 		full = send_messages(data, &sent);
 		if (poll(&poller, 1, full ? RETRY_MS : -1) < 0 && errno != EINTR)
 			err(1, "poll");
@@ -128,19 +132,22 @@ int main(int argc, char **argv)
 {
 	char *data;
 
-	if (argc == 5) {
+	if (argc == 5 || argc == 6) {
 		nodes = strtoul(argv[1], NULL, 10);
 		count = strtoul(argv[2], NULL, 10);
 		size = strtoul(argv[3], NULL, 10);
 		window = strtoul(argv[4], NULL, 10);
+		sender = argc == 6 ? strtoul(argv[5], NULL, 10) : 0;
 	}
 	if (!nodes || !count || !size || !window)
-		errx(2, "usage: cpgbench NODES COUNT SIZE WINDOW");
+		errx(2, "usage: cpgbench NODES COUNT SIZE WINDOW [SENDER]");
+	total = nodes + (count - 1) * (sender ? 1 : nodes);
 	data = calloc(1, size);
 	if (!data)
 		errx(1, "out of memory");
 	join_group();
 	run_benchmark(data);
+	usleep(LINGER_US);
 	cpg_finalize(cpg);
 	printf("%llu %llu\n", begin_ns, end_ns);
 	free(data);

@@ -14,7 +14,7 @@ libvcs_flags := -D_GNU_SOURCE -I$(tools)/include $(shell pkg-config --cflags lib
 libvcs_libs := $(shell pkg-config --libs libnl-genl-3.0)
 
 simple := $(filter-out agent,$(patsubst guest/%.c,%,$(wildcard guest/*.c)))
-with_libvcs := $(addprefix $(out)/guest/,nltest bridgetest member scripted)
+with_libvcs := $(addprefix $(out)/guest/,nltest bridgetest flood member scripted)
 programs := $(addprefix $(out)/,agent switch tsckhz nbdlog.so uml_preload.so corosync_preload.so) \
 	$(addprefix $(out)/,hardware_watchdog.so stop_pathd.so) \
 	$(simple:%=$(out)/guest/%) $(with_libvcs)
@@ -43,6 +43,7 @@ $(out)/guest/badpackets: FLAGS := -I$(cman) -I$(top)/include -lsodium
 
 $(out)/guest/nltest: guest/netlink/nltest.c guest/netlink/nl.c guest/netlink/nl.h
 $(out)/guest/bridgetest: guest/netlink/bridgetest.c
+$(out)/guest/flood: guest/netlink/flood.c
 $(out)/guest/member: guest/netlink/member.c
 $(out)/guest/scripted: $(wildcard guest/bridge/*.[ch])
 $(with_libvcs): $(tools)/lib/libvcs.a
