@@ -5,6 +5,8 @@
 
 #include <crypto/blake2s.h>
 #include <linux/hrtimer.h>
+#include <linux/kmsg_dump.h>
+#include <linux/netdevice.h>
 #include <net/udp_tunnel.h>
 
 /* In newer kernels, linux/kernel.h no longer includes linux/hex.h. */
@@ -59,5 +61,37 @@ static inline void cman_release_tunnel(struct socket *socket)
 #define cman_udp_tunnel_xmit_skb(...) udp_tunnel_xmit_skb(__VA_ARGS__, 0)
 #define cman_udp_tunnel6_xmit_skb(...) udp_tunnel6_xmit_skb(__VA_ARGS__, 0)
 #endif
+
+/* Since 6.12, a kmsg dumper gets the reason as part of a structure. */
+#ifdef VCS_HAVE_KMSG_DUMP_DETAIL
+#define cman_dump_arg struct kmsg_dump_detail *
+#define cman_dump_reason(arg) ((arg)->reason)
+#else
+#define cman_dump_arg enum kmsg_dump_reason
+#define cman_dump_reason(arg) (arg)
+#endif
+
+static inline bool cman_netdev_is_lltx(const struct net_device *dev)
+{
+#ifdef NETIF_F_LLTX	/* before 6.12 */
+	return dev->features & NETIF_F_LLTX;
+#else
+	return dev->lltx;
+#endif
+}
+
+/* @dev must be an Ethernet device: for an IP tunnel, @stack would hold a route to release. */
+static inline int cman_fill_forward_path(const struct net_device *dev, const u8 *mac,
+					 struct net_device_path_stack *stack)
+{
+#ifdef VCS_HAVE_FORWARD_PATH_CTX
+	struct net_device_path_ctx ctx = { .dev = dev };
+
+	memcpy(ctx.daddr, mac, sizeof(ctx.daddr));
+	return dev_fill_forward_path(&ctx, stack);
+#else
+	return dev_fill_forward_path(dev, mac, stack);
+#endif
+}
 
 #endif /* _CMAN_COMPAT_H */

@@ -15,6 +15,7 @@
 #include <linux/random.h>
 
 #include "proto/members.h"
+#include "death.h"
 #include "engine.h"
 #include "links.h"
 #include "nodelist.h"
@@ -100,6 +101,7 @@ static void engine_run_state_machine_locked(struct cman_engine *engine, struct c
 			      HRTIMER_MODE_ABS_SOFT);
 	if (event->type == CMAN_EV_TICK) {
 		cman_tx_queue_removal_notices_locked(engine);
+		cman_tx_prepare_death_notice_locked(engine);
 		cman_links_tick_locked(engine, queue_log_locked);
 	}
 	if (!kfifo_is_empty(&engine->queue) || engine->broken || engine->nodes_stale)
@@ -241,6 +243,8 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		},
 	};
 
+	if (READ_ONCE(cman_host_is_dying))
+		return;
 	engine_handle_event(engine, &event, NULL);
 	if (cman_transport_pool_needs_refill(&engine->transport) ||
 	    (!READ_ONCE(engine->degraded_logged) && cman_timer_degraded_reason()))
@@ -285,6 +289,25 @@ static const u8 *reassemble_message_locked(struct cman_engine *engine,
 				    packet->data, packet->len, len);
 }
 
+/*
+ * A death notice is sealed in advance, so it cannot pass the replay check. Nor does it need to: the
+ * header binds it to an incarnation, and that incarnation stays dead (safety.rst, P14).
+ */
+static enum cman_drop receive_death_notice_locked(struct cman_engine *engine,
+						  const struct cman_packet *packet)
+{
+	struct cman_event event = {
+		.type = CMAN_EV_DEATH_NOTICE,
+		.death = {
+			.nodeid = packet->outer.nodeid,
+			.incarnation = packet->outer.incarnation,
+		},
+	};
+
+	engine_run_state_machine_locked(engine, &event);
+	return engine->actions->drop;
+}
+
 static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 					    const struct cman_packet *packet)
 {
@@ -314,6 +337,8 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		cman_keys_switch_tx_key(&engine->keys);
 	if (type == CMAN_CTL_PROBE || type == CMAN_CTL_PROBE_REPLY)
 		return cman_remote_recv_probe_locked(engine, packet);
+	if (type == CMAN_CTL_DEATH_NOTICE)
+		return receive_death_notice_locked(engine, packet);
 	switch (cman_replay_check_and_update(&remote->replay, &packet->outer, type, cman_now_ms(),
 					     cman_max_packet_delay_ms(engine))) {
 	case CMAN_REPLAY_ACCEPT:
@@ -493,6 +518,8 @@ void cman_engine_receive(struct cman_transport *transport,
 	enum cman_mismatch mismatch;
 	struct cman_removal_notice notice;
 
+	if (READ_ONCE(cman_host_is_dying))
+		return;
 	/* Drop packets during startup, when the sockets are open but no nodelist is applied yet. */
 	if (!READ_ONCE(engine->applied_digest))
 		return;

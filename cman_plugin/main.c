@@ -20,6 +20,7 @@
 #include "proto/reconfig.h"
 #include "proto/sm.h"
 #include "proto/text.h"
+#include "death.h"
 #include "deliver.h"
 #include "engine.h"
 #include "nodelist.h"
@@ -208,6 +209,7 @@ static int cman_engine_start(struct cman_engine *engine, const struct cman_join_
 	int err;
 
 	cman_stall_detector_touch();
+	cman_death_add_engine(engine);
 	err = cman_transport_open(&engine->transport,
 				  vcs_cluster_net(engine->cluster), opts);
 	if (err)
@@ -236,6 +238,7 @@ static void cman_engine_stop(struct cman_engine *engine)
 	spin_lock_bh(&engine->lock);
 	engine->running = false;
 	spin_unlock_bh(&engine->lock);
+	cman_death_del_engine(engine);
 	if (engine->ticking)
 		cman_ticker_del(&engine->ticker);
 	hrtimer_cancel(&engine->deadline);
@@ -258,6 +261,7 @@ static void cman_engine_free(struct cman_engine *engine)
 
 	destroy_workqueue(engine->wq);
 	skb_queue_purge(&engine->outgoing);
+	kfree_skb_list(engine->death.frames);
 	for (i = 0; i < CMAN_NODES_MAX; i++) {
 		for (j = 0; j < VCS_LINKS_MAX; j++)
 			cman_path_clear(&engine->remotes[i].links[j].path);
@@ -333,6 +337,7 @@ static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 	seq_printf(seq, "dead_after: %u\n",
 		   READ_ONCE(engine->detection_ms) / engine->config.heartbeat_ms);
 	seq_printf(seq, "degraded: %s\n", degraded ?: "no");
+	seq_printf(seq, "panic_notice_paths: %u\n", READ_ONCE(engine->death.nr_frames));
 	show_stats(engine, seq);
 }
 
@@ -559,12 +564,17 @@ static int __init cman_init(void)
 	err = cman_transport_init();
 	if (err)
 		goto destroy_wq;
-	err = vcs_register_provider(&cman_provider);
+	err = cman_death_init();
 	if (err)
 		goto stop_transport;
+	err = vcs_register_provider(&cman_provider);
+	if (err)
+		goto remove_hooks;
 	cman_autojoin_start();
 	return 0;
 
+remove_hooks:
+	cman_death_exit();
 stop_transport:
 	cman_transport_exit();
 destroy_wq:
@@ -576,6 +586,7 @@ static void __exit cman_exit(void)
 {
 	cman_autojoin_stop();
 	vcs_unregister_provider(&cman_provider);
+	cman_death_exit();
 	cman_stall_detector_stop();
 	cman_transport_exit();
 	destroy_workqueue(cman_wq);

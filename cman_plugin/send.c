@@ -9,12 +9,16 @@
  */
 #include <linux/random.h>
 
+#include "death.h"
 #include "engine.h"
+#include "frame.h"
 #include "links.h"
 #include "send.h"
 
 /* Maximum number of queued packets. Half of the queue is reserved for heartbeats. */
 #define TX_QUEUE_MAX	1024
+/* How often the frames for a panic are renewed, to follow changes of routes and devices. */
+#define DEATH_FRAMES_MS	1000
 
 /*
  * The recipients of a packet, grouped by the destination address to use on link 0: the address in
@@ -31,6 +35,8 @@ struct cman_tx_cb {
 	bool heartbeat;
 	/* True if the packet is a removal notice, which is sent unencrypted. */
 	bool notice;
+	bool death;			/* a death notice */
+	bool keep;			/* keep the death notice for a panic, and do not send it */
 	bool to_addr;			/* send to @addr instead of the nodes in @to */
 	u8 flags;			/* CMAN_OUTER_* */
 	union {
@@ -91,16 +97,23 @@ static struct cman_path *pop_next_destination_path(struct cman_engine *engine,
 	return NULL;
 }
 
-static void send_on_secondary_links(struct cman_engine *engine, const struct cman_targets *to,
-				    const struct sk_buff *skb, bool heartbeat)
+static cman_set target_nodes(const struct cman_targets *to)
 {
 	cman_set nodes = to->conf_addr;
-	struct cman_path *path;
-	u32 node, i;
+	u32 i;
 
 	for (i = 0; i < CMAN_SENDERS; i++)
 		nodes |= to->verified[i];
-	cman_for_each(node, nodes) {
+	return nodes;
+}
+
+static void send_on_secondary_links(struct cman_engine *engine, const struct cman_targets *to,
+				    const struct sk_buff *skb, bool heartbeat)
+{
+	struct cman_path *path;
+	u32 node, i;
+
+	cman_for_each(node, target_nodes(to)) {
 		for (i = 1; i < VCS_LINKS_MAX; i++) {
 			path = &engine->remotes[node].links[i].path;
 			if (path->addr.sa.sa_family)
@@ -124,6 +137,38 @@ static void send_to_nodes(struct cman_engine *engine, struct sk_buff *skb)
 	}
 }
 
+static void add_frame(struct cman_engine *engine, struct cman_path *path, const struct sk_buff *skb,
+		      struct sk_buff **frames, u32 *nr)
+{
+	struct sk_buff *frame = path->addr.sa.sa_family ? copy_packet(engine, skb, false) : NULL;
+
+	if (frame && cman_frame_build(&engine->transport, path, frame)) {
+		frame->next = *frames;
+		*frames = frame;
+		++*nr;
+	} else {
+		consume_skb(frame);
+	}
+}
+
+/* Replace the frames for a panic with one copy of @skb for each path that it would be sent on. */
+static void keep_death_notice(struct cman_engine *engine, struct sk_buff *skb)
+{
+	struct cman_targets to = tx_cb(skb)->to;
+	struct sk_buff *frames = NULL;
+	struct cman_path *path;
+	u32 node, i, nr = 0;
+
+	cman_for_each(node, target_nodes(&to))
+		for (i = 1; i < VCS_LINKS_MAX; i++)
+			add_frame(engine, &engine->remotes[node].links[i].path, skb, &frames, &nr);
+	while ((path = pop_next_destination_path(engine, &to)))
+		add_frame(engine, path, skb, &frames, &nr);
+	kfree_skb_list(xchg(&engine->death.frames, frames));
+	WRITE_ONCE(engine->death.nr_frames, nr);
+	consume_skb(skb);
+}
+
 static void send_packet(struct cman_engine *engine, struct sk_buff *skb)
 {
 	struct cman_outer outer = {
@@ -145,6 +190,8 @@ static void send_packet(struct cman_engine *engine, struct sk_buff *skb)
 	if (tx_cb(skb)->to_addr) {
 		path.addr = tx_cb(skb)->addr;
 		send_on_path(engine, &path, skb);
+	} else if (tx_cb(skb)->keep) {
+		keep_death_notice(engine, skb);
 	} else {
 		send_to_nodes(engine, skb);
 	}
@@ -208,7 +255,8 @@ void cman_tx_flush(struct cman_engine *engine)
 			update_stale_paths(engine);
 		while (budget && (skb = skb_dequeue(&engine->outgoing))) {
 			budget--;
-			if (engine->may_send)
+			if (engine->may_send &&
+			    (!READ_ONCE(cman_host_is_dying) || tx_cb(skb)->death))
 				send_packet(engine, skb);
 			else
 				kfree_skb(skb);
@@ -470,4 +518,49 @@ void cman_tx_queue_removal_notices_locked(struct cman_engine *engine)
 					   skb_put(skb, CMAN_REMOVAL_NOTICE_LEN));
 		skb_queue_tail(&engine->outgoing, skb);
 	}
+}
+
+static void queue_death_notice_locked(struct cman_engine *engine, bool keep)
+{
+	struct cman_targets to = resolve_targets_locked(engine, engine->sm->members);
+	struct sk_buff *skb;
+
+	if (!target_nodes(&to))
+		return;
+	skb = new_packet_locked(engine, !keep);
+	if (!skb)
+		return;
+	/* A release that does not know the notice then drops it as a replay. */
+	tx_cb(skb)->seq = 1;
+	tx_cb(skb)->death = true;
+	tx_cb(skb)->keep = keep;
+	tx_cb(skb)->to = to;
+	skb_put_u8(skb, CMAN_CTL_DEATH_NOTICE);
+	skb_queue_tail(&engine->outgoing, skb);
+}
+
+/* Renew the frames for a panic if they are old, or if the members or keys may have changed. */
+void cman_tx_prepare_death_notice_locked(struct cman_engine *engine)
+{
+	struct cman_death *death = &engine->death;
+	const struct cman_sm *sm = engine->sm;
+
+	if (death->generation == sm->state.generation &&
+	    sm->now - death->prepared_ms < DEATH_FRAMES_MS)
+		return;
+	death->generation = sm->state.generation;
+	death->prepared_ms = sm->now;
+	queue_death_notice_locked(engine, true);
+}
+
+/* Tell the other members that this incarnation is about to end. Call without engine->lock. */
+void cman_tx_send_death_notice(struct cman_engine *engine)
+{
+	local_bh_disable();
+	spin_lock(&engine->lock);
+	if (engine->running)
+		queue_death_notice_locked(engine, false);
+	spin_unlock(&engine->lock);
+	cman_tx_flush(engine);
+	local_bh_enable();
 }

@@ -11,6 +11,8 @@ void cman_tx_queue_ctl_to_addr_locked(struct cman_engine *engine, const union cm
 				      const struct cman_ctl *ctl);
 void cman_tx_queue_ctl_to_node_locked(struct cman_engine *engine, u32 index,
 				      const struct cman_ctl *ctl);
+void cman_tx_prepare_death_notice_locked(struct cman_engine *engine);
+void cman_tx_send_death_notice(struct cman_engine *engine);
 void cman_tx_queue_hello_reply_locked(struct cman_engine *engine,
 				      const struct cman_packet *packet);
 void cman_tx_requeue_hello_locked(struct cman_engine *engine, cman_set nodes);

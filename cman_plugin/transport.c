@@ -41,8 +41,6 @@
  */
 #define POOL_PER_PATH	6
 #define POOL_RESERVED_PER_PATH	3
-/* IP TOS byte of all packets: DSCP CS6 (network control). */
-#define CMAN_TOS	0xc0
 #define CMAN_ENCAP_TYPE	1	/* any nonzero value enables the encapsulation hook */
 #define CMAN_HEADROOM	(LL_MAX_HEADER + sizeof(struct ipv6hdr) + \
 			 sizeof(struct udphdr))
@@ -302,8 +300,8 @@ static __be32 source_addr4(const struct cman_transport *transport, u32 link)
 	return conf_addr->in.sin_addr.s_addr;
 }
 
-static int xmit_ipv4(struct cman_transport *transport, struct cman_path *path,
-		     struct sk_buff *skb)
+static struct dst_entry *route_ipv4(struct cman_transport *transport, struct cman_path *path,
+				    union cman_addr *src)
 {
 	struct sock *sk = transport->sock4->sk;
 	struct flowi4 fl = {
@@ -319,21 +317,19 @@ static int xmit_ipv4(struct cman_transport *transport, struct cman_path *path,
 	if (!rt) {
 		fl.saddr = source_addr4(transport, path->link);
 		if (path->link && fl.saddr != transport->conf_addr[path->link].in.sin_addr.s_addr)
-			return -EADDRNOTAVAIL;
+			return ERR_PTR(-EADDRNOTAVAIL);
 		any_addr = !fl.saddr;
 		rt = ip_route_output_flow(transport->net, &fl, sk);
 		if (IS_ERR(rt))
-			return PTR_ERR(rt);
+			return ERR_CAST(rt);
 		if (any_addr && rt->rt_uses_gateway && !may_route_from_any_addr(transport, path)) {
 			ip_rt_put(rt);
-			return -EADDRNOTAVAIL;
+			return ERR_PTR(-EADDRNOTAVAIL);
 		}
 		dst_cache_set_ip4(&path->cache, &rt->dst, fl.saddr);
 	}
-	cman_udp_tunnel_xmit_skb(rt, sk, skb, fl.saddr, fl.daddr, CMAN_TOS,
-				 ip4_dst_hoplimit(&rt->dst), 0, fl.fl4_sport,
-				 fl.fl4_dport, false, false);
-	return 0;
+	src->in.sin_addr.s_addr = fl.saddr;
+	return &rt->dst;
 }
 
 #if IS_ENABLED(CONFIG_IPV6)
@@ -347,8 +343,8 @@ static struct in6_addr source_addr6(const struct cman_transport *transport, u32 
 	return conf_addr->in6.sin6_addr;
 }
 
-static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
-		     struct sk_buff *skb)
+static struct dst_entry *route_ipv6(struct cman_transport *transport, struct cman_path *path,
+				    union cman_addr *src)
 {
 	struct sock *sk = transport->sock6->sk;
 	struct flowi6 fl = {
@@ -365,30 +361,40 @@ static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
 		fl.saddr = source_addr6(transport, path->link);
 		if (path->link &&
 		    !ipv6_addr_equal(&fl.saddr, &transport->conf_addr[path->link].in6.sin6_addr))
-			return -EADDRNOTAVAIL;
+			return ERR_PTR(-EADDRNOTAVAIL);
 		any_addr = ipv6_addr_any(&fl.saddr);
 		dst = ip6_dst_lookup_flow(transport->net, sk, &fl, NULL);
 		if (IS_ERR(dst))
-			return PTR_ERR(dst);
+			return dst;
 		if (any_addr && container_of(dst, struct rt6_info, dst)->rt6i_flags & RTF_GATEWAY &&
 		    !may_route_from_any_addr(transport, path)) {
 			dst_release(dst);
-			return -EADDRNOTAVAIL;
+			return ERR_PTR(-EADDRNOTAVAIL);
 		}
 		dst_cache_set_ip6(&path->cache, dst, &fl.saddr);
 	}
-	cman_udp_tunnel6_xmit_skb(dst, sk, skb, NULL, &fl.saddr, &fl.daddr,
-				  CMAN_TOS, ip6_dst_hoplimit(dst), 0,
-				  fl.fl6_sport, fl.fl6_dport, false);
-	return 0;
+	src->in6.sin6_addr = fl.saddr;
+	return dst;
 }
 #else
-static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
-		     struct sk_buff *skb)
+static struct dst_entry *route_ipv6(struct cman_transport *transport, struct cman_path *path,
+				    union cman_addr *src)
 {
-	return -EAFNOSUPPORT;
+	return ERR_PTR(-EAFNOSUPPORT);
 }
 #endif
+
+/* Return a reference to the route of @path, or an ERR_PTR(). Sets the address and port in @src. */
+struct dst_entry *cman_transport_route(struct cman_transport *transport, struct cman_path *path,
+				       union cman_addr *src)
+{
+	bool v6 = path->addr.sa.sa_family == AF_INET6;
+
+	if (!(v6 ? transport->sock6 : transport->sock4))
+		return ERR_PTR(-EAFNOSUPPORT);
+	src->in.sin_port = transport->port;
+	return v6 ? route_ipv6(transport, path, src) : route_ipv4(transport, path, src);
+}
 
 /*
  * Send one datagram and consume @skb, which is from cman_transport_alloc_skb(). Returns 0 once the
@@ -398,20 +404,31 @@ static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
 int cman_transport_send(struct cman_transport *transport,
 			struct cman_path *path, struct sk_buff *skb)
 {
-	bool v6 = path->addr.sa.sa_family == AF_INET6;
-	int err = -EAFNOSUPPORT;
+	union cman_addr src, *dest = &path->addr;
+	struct dst_entry *dst;
 
 	skb->priority = TC_PRIO_CONTROL;
 	/* Confirm the neighbour (ARP or ND) entry if a packet has arrived since the last send. */
 	skb_set_dst_pending_confirm(skb, READ_ONCE(path->rx_seen));
 	WRITE_ONCE(path->rx_seen, false);
-	if (v6 && transport->sock6)
-		err = xmit_ipv6(transport, path, skb);
-	else if (!v6 && transport->sock4)
-		err = xmit_ipv4(transport, path, skb);
-	if (err)
+	dst = cman_transport_route(transport, path, &src);
+	if (IS_ERR(dst)) {
 		kfree_skb(skb);
-	return err;
+		return PTR_ERR(dst);
+	}
+#if IS_ENABLED(CONFIG_IPV6)
+	if (dest->sa.sa_family == AF_INET6) {
+		cman_udp_tunnel6_xmit_skb(dst, transport->sock6->sk, skb, NULL, &src.in6.sin6_addr,
+					  &dest->in6.sin6_addr, CMAN_TOS, ip6_dst_hoplimit(dst), 0,
+					  transport->port, dest->in6.sin6_port, false);
+		return 0;
+	}
+#endif
+	cman_udp_tunnel_xmit_skb(container_of(dst, struct rtable, dst), transport->sock4->sk, skb,
+				 src.in.sin_addr.s_addr, dest->in.sin_addr.s_addr, CMAN_TOS,
+				 ip4_dst_hoplimit(dst), 0, transport->port, dest->in.sin_port,
+				 false, false);
+	return 0;
 }
 
 /*

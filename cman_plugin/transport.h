@@ -9,6 +9,9 @@
 #include "proto/wire.h"
 #include "options.h"
 
+/* IP TOS byte of all packets: DSCP CS6 (network control). */
+#define CMAN_TOS	0xc0
+
 struct net;
 struct socket;
 
@@ -68,6 +71,8 @@ void cman_transport_refill_pool(struct cman_transport *transport);
 struct sk_buff *cman_transport_alloc_skb(struct cman_transport *transport,
 					 size_t len, bool heartbeat);
 bool cman_transport_pool_needs_refill(const struct cman_transport *transport);
+struct dst_entry *cman_transport_route(struct cman_transport *transport, struct cman_path *path,
+				       union cman_addr *src);
 int cman_transport_send(struct cman_transport *transport,
 			struct cman_path *path, struct sk_buff *skb);
 

@@ -368,6 +368,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 				sm->detect.lost &= ~cman_bit(i);
 			peer->suspect = false;
 			sm->detect.missed &= ~cman_bit(i);
+			sm->detect.dying &= ~cman_bit(i);
 			member->incarnation = entry->incarnation;
 			member->slot = sm->view_slot - 1;
 		}
@@ -377,7 +378,8 @@ void cman_detect_view_changed(struct cman_sm *sm)
 	}
 	sm->detect.missed &= sm->members;
 	sm->detect.unreachable &= ~sm->members;
-	sm->detect.dead = 0;
+	sm->detect.dying &= sm->members;
+	sm->detect.dead = sm->detect.dying;
 	sm->detect.evict = 0;
 }
 
@@ -460,7 +462,7 @@ static void report_suspect_changes(struct cman_sm *sm)
 
 	cman_for_each(i, sm->members & cman_monitored_nodes(sm)) {
 		struct cman_peer *peer = &sm->detect.peers[i];
-		bool suspect = sm->detect.unreachable & cman_bit(i);
+		bool suspect = (sm->detect.unreachable | sm->detect.dying) & cman_bit(i);
 		struct cman_action *action;
 
 		if (suspect == peer->suspect &&
@@ -474,6 +476,7 @@ static void report_suspect_changes(struct cman_sm *sm)
 		action->suspect.nodeid = cman_nodeid(sm, i);
 		action->suspect.suspect = suspect;
 		action->suspect.reason = !suspect ? CMAN_SUSPECT_NONE :
+			sm->detect.dying & cman_bit(i) ? CMAN_SUSPECT_DYING :
 			sm->detect.lost & cman_bit(i) ? CMAN_SUSPECT_LOST :
 			peer->member.stalled ? CMAN_SUSPECT_STALLED :
 					       CMAN_SUSPECT_SILENT;
@@ -634,7 +637,7 @@ static void update_failed_members(struct cman_sm *sm)
 	update_grace_period(sm);
 	collect_reachability_reports(sm, &evidence);
 	silent = cman_find_dead_members(&evidence);
-	detect->dead = silent | (sm->members & ended);
+	detect->dead = silent | detect->dying | (sm->members & ended);
 	/*
 	 * A missing member that is still in its grace period may return, so do not evict any node
 	 * because of a broken link to that member.
@@ -657,6 +660,16 @@ static void update_failed_members(struct cman_sm *sm)
 		if (failed & cman_bit(i))
 			log_failed_member(sm, i, silent & cman_bit(i), &evidence);
 	}
+}
+
+bool cman_detect_mark_dying(struct cman_sm *sm, u32 index)
+{
+	if (sm->detect.dying & cman_bit(index))
+		return false;
+	sm->detect.dying |= cman_bit(index);
+	sm->detect.dead |= cman_bit(index);
+	report_suspect_changes(sm);
+	return true;
 }
 
 void cman_detect_tick(struct cman_sm *sm)
@@ -768,6 +781,7 @@ static bool any_failure_is_older_than(const struct cman_sm *sm, cman_set set, u6
  * All dead members are removed together: at once if the other members are unanimous, and otherwise
  * one heartbeat interval after the first one was declared dead. Evictions wait longer, because a
  * broken link may recover or turn out to be a node failure. So do dead members after an outage.
+ * A dying member needs no wait.
  *
  * While a majority is reachable, no member is removed for QUORUM_HOLDOFF_MS after quorum was
  * regained. A minority needs no such delay, because it cannot remove a silent member until that
@@ -787,7 +801,7 @@ cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 	if (any_failure_is_older_than(sm, dead, outage_may_be_ending(sm) ? link_ms : heartbeat_ms))
 		remove |= dead;
 	else if (dead)
-		remove |= dead & unanimously_dead_members(sm);
+		remove |= dead & (detect->dying | unanimously_dead_members(sm));
 	if (any_failure_is_older_than(sm, detect->evict, link_ms))
 		remove |= detect->evict;
 	return remove;

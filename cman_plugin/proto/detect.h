@@ -44,6 +44,8 @@ int cman_detect_confirm_powered_off(struct cman_sm *sm, u32 nodeid);
 void cman_detect_set_learned_slot(struct cman_sm *sm, u32 index, u64 slot);
 /* Record that the transport lost its connection to @nodes, and forget their last heartbeats. */
 void cman_detect_mark_disconnected(struct cman_sm *sm, cman_set nodes);
+/* Record a death notice from member @index. Return false if it is a duplicate. */
+bool cman_detect_mark_dying(struct cman_sm *sm, u32 index);
 /* Extend the peers' timeouts after this node was paused for @late_ms. */
 void cman_detect_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);

@@ -100,15 +100,15 @@ static bool is_live_member(const struct cman_sm *sm, const struct cman_track *tr
 }
 
 /*
- * Return this node, and each member that is not stalled and whose recent HELLO shows that it is
- * still in this cluster.
+ * Return this node, and each member that is not stalled or dying, and whose recent HELLO shows that
+ * it is still in this cluster.
  */
 static cman_set responsive_members(const struct cman_sm *sm)
 {
 	cman_set present = cman_self_bit(sm);
 	u32 i;
 
-	cman_for_each(i, sm->members) {
+	cman_for_each(i, sm->members & ~sm->detect.dying) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
 		if (is_live_member(sm, track) && !track->stalled)

@@ -155,11 +155,11 @@ static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 /*
  * Return this node's fence delay. With two_node, the node with the higher ID waits so that its peer
  * wins the fence race. The delay also applies to retries: if the fence devices of both nodes
- * recover from a fault at the same time, the race starts again.
+ * recover from a fault at the same time, the race starts again. A dying peer does not race.
  */
 static u32 fence_race_delay_ms(const struct cman_sm *sm)
 {
-	if (!sm->config.two_node ||
+	if (!sm->config.two_node || sm->detect.dying ||
 	    cman_index_of_lowest_nodeid(&sm->config.nodes, sm->all) == sm->self)
 		return 0;
 	return sm->config.nodes.fence_delay_ms ?: sm->config.fence_delay_ms;
@@ -258,8 +258,8 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 cman_set cman_recover_tick(struct cman_sm *sm)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set silent = sm->members &
-			  (sm->detect.unreachable | cman_fenced_or_restarted_members(sm));
+	cman_set silent = sm->members & (sm->detect.unreachable | sm->detect.dying |
+					 cman_fenced_or_restarted_members(sm));
 	cman_set rechallenge;
 
 	if (cman_coordinator(sm) != sm->self ||

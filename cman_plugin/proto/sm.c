@@ -306,6 +306,25 @@ static enum cman_drop sm_recv_removal_notice(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
+/* The notice counts only for the incarnation that sent it, and ends no fence (safety.rst, P14). */
+static enum cman_drop sm_recv_death_notice(struct cman_sm *sm, u32 nodeid, u64 incarnation)
+{
+	u32 index = cman_node_index(&sm->config.nodes, nodeid);
+
+	if (index == CMAN_NO_INDEX || index == sm->self)
+		return CMAN_DROP_SENDER;
+	if (!is_active_member(sm) || !cman_is_member(sm, index, incarnation))
+		return CMAN_DROP_STALE;
+	/* The node is back already, and a fence for its old incarnation would now hit the new. */
+	if (cman_rx_is_recent(sm, sm->detect.peers[index].other.last_rx_ms))
+		return CMAN_DROP_STALE;
+	if (!cman_detect_mark_dying(sm, index))
+		return CMAN_DROP_DUPLICATE;
+	cman_admit_require_new_challenge(sm, cman_recover_tick(sm));
+	sm->hello_due = true;
+	return CMAN_DROP_NONE;
+}
+
 static enum cman_drop sm_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	const struct cman_nodelist *nodes = NULL;
@@ -543,6 +562,10 @@ static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 		break;
 	case CMAN_EV_REMOVAL_NOTICE:
 		sm->out->drop = sm_recv_removal_notice(sm, &event->notice);
+		break;
+	case CMAN_EV_DEATH_NOTICE:
+		sm->out->drop = sm_recv_death_notice(sm, event->death.nodeid,
+						     event->death.incarnation);
 		break;
 	case CMAN_EV_DEADLINE:
 		sm_detect_between_ticks(sm);

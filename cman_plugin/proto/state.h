@@ -85,7 +85,12 @@ struct cman_detect {
 	cman_set lost;		/* nodes that the transport reported as disconnected */
 	cman_set unreachable;	/* peers that timed out, are stalled, or are in @lost */
 	cman_set duplicates;	/* nodes with two live incarnations */
-	cman_set dead;		/* members that most other members cannot reach */
+	/*
+	 * Members that have sent a death notice. They are not in @unreachable until they time out:
+	 * to a coordinator that missed the notice, our report would look like a broken link.
+	 */
+	cman_set dying;
+	cman_set dead;		/* members that are dying, or that most others cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
 	u64 resumed_ms;		/* when a member's heartbeats last resumed after a long gap */
 	u64 tick_ms;		/* when the local heartbeat timer last ran */

@@ -18,6 +18,8 @@ const char *cman_suspect_reason_text(enum cman_suspect_reason reason)
 		return "processes stalled";
 	case CMAN_SUSPECT_LOST:
 		return "connection lost";
+	case CMAN_SUSPECT_DYING:
+		return "announced a panic or shutdown";
 	}
 	return "?";
 }

@@ -134,6 +134,7 @@ enum cman_event_type {
 	CMAN_EV_STORED,
 	CMAN_EV_REMOVAL_NOTICE,
 	CMAN_EV_DEADLINE,
+	CMAN_EV_DEATH_NOTICE,
 };
 
 /*
@@ -159,6 +160,7 @@ enum cman_event_type {
  *            majority is needed, and the removed nodes are assumed to be powered off.
  * @stored: nodelist @version is on disk. Nodelist changes must wait for this event.
  * @notice: a removal notice for this node, authenticated by the caller but possibly replayed
+ * @death: this incarnation has announced its end; authenticated by the caller but possibly replayed
  * @lost: nodes to treat as disconnected until their next heartbeat. May be empty.
  */
 struct cman_event {
@@ -199,6 +201,10 @@ struct cman_event {
 			u32 nodeid;
 		} powered_off;
 		struct cman_removal_notice notice;
+		struct {
+			u32 nodeid;
+			u64 incarnation;
+		} death;
 		struct {
 			const struct cman_nodelist *nodes;
 			bool force;
@@ -254,6 +260,7 @@ enum cman_suspect_reason {
 	CMAN_SUSPECT_SILENT,	/* the peer's heartbeats timed out */
 	CMAN_SUSPECT_STALLED,	/* the peer's processes make no progress */
 	CMAN_SUSPECT_LOST,	/* the transport has lost the connection */
+	CMAN_SUSPECT_DYING,	/* the peer has sent a death notice */
 };
 
 /*

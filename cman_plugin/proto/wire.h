@@ -98,6 +98,7 @@ enum cman_ctl_type {
 	CMAN_CTL_MISMATCH,
 	CMAN_CTL_FRAGMENT,
 	CMAN_CTL_CHUNK,
+	CMAN_CTL_DEATH_NOTICE,	/* has no fields; becomes a CMAN_EV_DEATH_NOTICE */
 };
 
 /*

@@ -88,6 +88,98 @@ static void deadline_after_pause_removes_no_node_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 }
 
+static enum cman_drop send_death_notice(struct sm_world *w, u32 from, u64 incarnation, u32 to)
+{
+	struct cman_event event = {
+		.type = CMAN_EV_DEATH_NOTICE,
+		.death = { .nodeid = from + 1, .incarnation = incarnation },
+	};
+	enum cman_drop drop;
+
+	sm_send_event(w, to, &event);
+	drop = w->actions.drop;
+	sm_flush_packets(w);
+	return drop;
+}
+
+/* Node @from ends, and only node @to gets its notice. */
+static void die(struct sm_world *w, u32 from, u32 to)
+{
+	w->nodes[from].off = true;
+	KUNIT_EXPECT_EQ(w->test, send_death_notice(w, from, w->nodes[from].incarnation, to), 0);
+}
+
+static void dying_coordinator_is_removed_as_failed_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
+	const struct sm_seen *seen;
+
+	die(w, 0, 1);
+	seen = sm_require_action(test, &w->nodes[1], CMAN_ACT_SUSPECT, 0);
+	KUNIT_EXPECT_EQ(test, seen->action.suspect.reason, CMAN_SUSPECT_DYING);
+	seen = sm_require_action(test, &w->nodes[2], CMAN_ACT_VIEW, 0);
+	KUNIT_EXPECT_EQ(test, seen->nr_members, 2);
+	KUNIT_EXPECT_EQ(test, seen->first_reason, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_EQ(test, seen->fenced, 0);
+}
+
+/* If node 3 reported node 2 early, node 1 would see a broken link, and evict node 3. */
+static void notice_that_coordinator_misses_costs_the_timeout_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
+
+	die(w, 1, 2);
+	sm_run_ticks(w, w->config.dead_threshold - 1);
+	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->detect.evict, 0);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
+	sm_run_ticks(w, 2);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 5);
+}
+
+static void late_notice_spares_the_successor_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
+	u64 old = w->nodes[2].incarnation;
+
+	sm_start_node(w, 2, w->nodes[2].load_id);
+	sm_run_ticks(w, 1);
+	KUNIT_EXPECT_EQ(test, send_death_notice(w, 2, old, 0), CMAN_DROP_STALE);
+	sm_run_ticks(w, 30);
+	KUNIT_EXPECT_EQ(test, sm_require_action(test, &w->nodes[0], CMAN_ACT_VIEW, 0)->flags,
+			VCS_MEMBER_PREV_FENCED);
+	KUNIT_EXPECT_EQ(test, send_death_notice(w, 2, old, 0), CMAN_DROP_STALE);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
+}
+
+/* The node is replaced in one view, and its successor must not inherit the notice. */
+static void notice_ends_with_its_incarnation_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
+
+	die(w, 1, 2);
+	sm_start_node(w, 1, w->nodes[1].load_id);
+	sm_run_ticks(w, 30);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).generation, 2);
+	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->detect.dead, 0);
+}
+
+static void dying_peer_of_two_is_fenced_before_its_removal_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 2, true);
+	struct cman_event fenced = { .type = CMAN_EV_FENCED, .fenced.success = true };
+	const struct sm_seen *fence;
+
+	die(w, 0, 1);
+	fence = sm_require_action(test, &w->nodes[1], CMAN_ACT_FENCE, 0);
+	KUNIT_EXPECT_EQ(test, fence->action.fence.delay_ms, 0);
+	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[1]).quorate);
+	sm_run_ticks(w, 3);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
+	fenced.fenced.cookie = fence->action.fence.cookie;
+	sm_send_event(w, 1, &fenced);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 2);
+}
+
 static void removal_needs_majority_test(struct kunit *test)
 {
 	struct sm_world *w;
@@ -455,6 +547,11 @@ static struct kunit_case cman_detect_cases[] = {
 	KUNIT_CASE(disputed_death_waits_one_interval_test),
 	KUNIT_CASE(recurring_pause_gets_another_interval_test),
 	KUNIT_CASE(deadline_after_pause_removes_no_node_test),
+	KUNIT_CASE(dying_coordinator_is_removed_as_failed_test),
+	KUNIT_CASE(notice_that_coordinator_misses_costs_the_timeout_test),
+	KUNIT_CASE(late_notice_spares_the_successor_test),
+	KUNIT_CASE(notice_ends_with_its_incarnation_test),
+	KUNIT_CASE(dying_peer_of_two_is_fenced_before_its_removal_test),
 	KUNIT_CASE(removal_needs_majority_test),
 	KUNIT_CASE(member_that_forms_other_cluster_is_removed_test),
 	KUNIT_CASE(paused_node_does_not_suspect_peers_test),

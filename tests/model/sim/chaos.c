@@ -193,6 +193,8 @@ static void crash_node(struct sim *sim, u32 node)
 	u64 off = sim_chance(sim, 400) ? 50 + sim_random_below(sim, 700) :
 					 1000 + sim_random_below(sim, 8000);
 
+	if (off % 2)
+		sim_send_death_notice(sim, node, ~0ULL);
 	sim_crash(sim, node);
 	sim_schedule_event(sim, SIM_START, sim->now + off)->node = node;
 }

@@ -15,6 +15,7 @@
  *  - with two_node, a node is removed before a successful fence;
  *  - a node counts as fenced while its previous incarnation still writes;
  *  - a node starts to write while a node outside its view is still writing;
+ *  - a death notice is applied to a running incarnation;
  *  - a minority is quorate.
  *
  * An excused witness counts as ended, because it cannot write. Any node that learns a conflicting
@@ -199,6 +200,20 @@ static void check_new_view(struct sim *sim, const struct sim_view *now,
 	if (!clean && view->nr_departed && !two_node && !sim->reconfig && !now->is_majority)
 		model_fail("generation %llu was decided without a majority",
 			   (unsigned long long)now->generation);
+}
+
+void sim_check_dying_members(struct sim *sim, const struct sim_inc *inc)
+{
+	u32 i;
+
+	cman_for_each(i, inc->sm->detect.dying) {
+		const struct cman_entry *entry = cman_member_entry(inc->sm, i);
+
+		if (find_incarnation(sim, sim_node_index(sim, entry->nodeid),
+				     entry->incarnation)->up)
+			model_fail("incarnation %u takes running node %u for dying", inc->id,
+				   entry->nodeid);
+	}
 }
 
 void sim_check_quorate(struct sim *sim, const struct sim_inc *inc)

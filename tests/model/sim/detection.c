@@ -15,6 +15,8 @@ enum fault {
 	FAULT_OUTAGE,
 	FAULT_PAUSE,
 	FAULT_POWER_LOSS,
+	FAULT_PANIC,
+	FAULT_PANIC_PARTLY_HEARD,
 	FAULT_COUNT
 };
 
@@ -60,6 +62,17 @@ static u64 choose_victims(struct sim *sim)
 	return victims;
 }
 
+static void crash_victims(struct sim *sim, u64 victims, u64 notified)
+{
+	u32 i;
+
+	sim->fault_free = false;
+	cman_for_each(i, victims) {
+		sim_send_death_notice(sim, i, notified);
+		sim_crash(sim, i);
+	}
+}
+
 void sim_detection_inject_fault(struct sim *sim)
 {
 	u32 timeout = cman_config_failure_timeout_ms(&sim->config);
@@ -79,10 +92,19 @@ void sim_detection_inject_fault(struct sim *sim)
 			sim_current_incarnation(sim, i)->paused_until = sim->now + timeout - beat;
 		model_cover("pause just within the failure timeout", 1);
 		break;
+	case FAULT_PANIC:
+		crash_victims(sim, victims, ~0ULL);
+		schedule_check(sim, hweight64(victims) * AGREEMENT_MS, victims, true);
+		model_cover("removal after a death notice", 1);
+		break;
+	case FAULT_PANIC_PARTLY_HEARD:
+		victims = BIT_ULL(__ffs64(victims));
+		crash_victims(sim, victims, sim_random(sim));
+		schedule_check(sim, timeout + beat / 10 + AGREEMENT_MS, victims, true);
+		model_cover("death notice that some members miss", 1);
+		break;
 	default:
-		sim->fault_free = false;
-		cman_for_each(i, victims)
-			sim_crash(sim, i);
+		crash_victims(sim, victims, 0);
 		schedule_check(sim, timeout - beat, victims, false);
 		schedule_check(sim, timeout + beat / 10 + AGREEMENT_MS, victims, true);
 		model_cover("removal at the failure timeout", 1);

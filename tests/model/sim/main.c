@@ -217,6 +217,8 @@ static void require_coverage(const struct sim *sim)
 		model_require_coverage("outage of about the failure timeout");
 		model_require_coverage("pause just within the failure timeout");
 		model_require_coverage("removal at the failure timeout");
+		model_require_coverage("removal after a death notice");
+		model_require_coverage("death notice that some members miss");
 		return;
 	}
 	if (sim->wide) {
@@ -267,6 +269,8 @@ static void require_coverage(const struct sim *sim)
 	model_require_coverage("packet replayed");
 	if (sim->daemon)
 		model_require_coverage("daemon restart");
+	else
+		model_require_coverage("death notice while a successor is a member");
 	if (sim->even_splits)
 		model_require_coverage("quorate with half of the votes");
 	if (sim->links)

@@ -106,6 +106,38 @@ void sim_transmit_chunks(struct sim *sim, struct sim_inc *from, u64 dst,
 			     cman_chunk_build(data, len, digest, large, nr, chunk));
 }
 
+/* Call just before @node crashes. A second copy arrives when the node may be a member again. */
+void sim_send_death_notice(struct sim *sim, u32 node, u64 dst)
+{
+	struct sim_inc *inc = sim_current_incarnation(sim, node);
+	u8 notice = CMAN_CTL_DEATH_NOTICE;
+	u32 slow = sim->slow[node];
+
+	if (!inc || sim->daemon)
+		return;
+	dst &= ~BIT_ULL(node);
+	sim_transmit(sim, inc, dst, &notice, sizeof(notice));
+	sim->slow[node] += 1000 + sim_random_below(sim, 10000);
+	sim_transmit(sim, inc, dst, &notice, sizeof(notice));
+	sim->slow[node] = slow;
+}
+
+/* As in vcs_cman, a death notice bypasses the replay check. */
+static void receive_death_notice(struct sim *sim, struct sim_inc *inc,
+				 const struct sim_event *event)
+{
+	struct cman_event in = { .type = CMAN_EV_DEATH_NOTICE };
+	u64 member;
+
+	in.death.nodeid = sim->config.nodes.node[event->from].nodeid;
+	in.death.incarnation = event->incarnation;
+	member = cman_member_incarnation(inc->sm, in.death.nodeid);
+	model_cover("death notice", member == event->incarnation);
+	model_cover("death notice while a successor is a member",
+		    member && member != event->incarnation);
+	sim_feed_event(sim, inc, &in);
+}
+
 /*
  * Applies the replay check of vcs_cman. Where the module would probe the sender, the simulator
  * assumes that the probe was answered. The protocol therefore sees some replayed packets that the
@@ -159,6 +191,10 @@ void sim_receive(struct sim *sim, const struct sim_event *event)
 
 			schedule_packet(sim, &packet, inc->paused_until);
 		}
+		return;
+	}
+	if (event->len == 1 && event->data[0] == CMAN_CTL_DEATH_NOTICE) {
+		receive_death_notice(sim, inc, event);
 		return;
 	}
 	if (sim_recv_removal_notice(sim, inc, event))

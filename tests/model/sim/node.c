@@ -295,6 +295,7 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 	broken = cman_check_invariants(inc->sm);
 	if (broken)
 		model_fail("incarnation %u: %s", inc->id, broken);
+	sim_check_dying_members(sim, inc);
 	if (actions->deadline_ms && !sim->daemon)
 		sim_schedule_event(sim, SIM_DEADLINE, actions->deadline_ms)->inc = inc->id;
 	for (i = 0; i < actions->nr; i++) {

@@ -321,6 +321,7 @@ void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data
 void sim_transmit_chunks(struct sim *sim, struct sim_inc *from, u64 dst,
 			 const struct cman_action *action);
 void sim_receive(struct sim *sim, const struct sim_event *event);
+void sim_send_death_notice(struct sim *sim, u32 node, u64 dst);
 void sim_replay_captured(struct sim *sim);
 
 /* node.c */
@@ -381,6 +382,7 @@ void sim_trace(struct sim *sim, const struct sim_inc *inc, const char *fmt, ...)
 void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view);
 void sim_check_msg_order(struct sim *sim, struct sim_inc *inc, u64 digest);
 void sim_check_fs_start(struct sim *sim, struct sim_inc *inc);
+void sim_check_dying_members(struct sim *sim, const struct sim_inc *inc);
 void sim_check_quorate(struct sim *sim, const struct sim_inc *inc);
 void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 begun);
 u32 sim_find_or_add_uuid(struct sim *sim, const struct vcs_uuid *uuid);

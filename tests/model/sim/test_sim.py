@@ -21,7 +21,7 @@ FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
                'daemon-reconfig': (1, 30), 'even-splits': (1, 250),
                'even-splits-reconfig': (421, 80), 'timeouts': (421, 80),
                'witness': (1, 250), 'power-cuts': (1, 400), 'power-cuts-witness': (1, 300),
-               'lost-witness': (1, 200), 'reconfig-witness': (421, 80), 'detection': (1, 200),
+               'lost-witness': (1, 200), 'reconfig-witness': (421, 80), 'detection': (1, 300),
                'wide': (1, 60), 'wide-reconfig': (421, 20)}
 
 # Seeds that once exposed a real bug, or that are needed to detect a mutant.
