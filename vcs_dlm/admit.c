@@ -51,7 +51,9 @@ static int wait_status_to_error(const struct admission *admission, int status)
 static int admission_thread(void *data)
 {
 	struct admission *admission = data;
-	char *argv[6] = { helper, admission->check, "--", admission->cluster, admission->lockspace };
+	char *argv[6] = {
+		helper, admission->check, "--", admission->cluster, admission->lockspace,
+	};
 	int status = -EOPNOTSUPP;
 
 	/* With an empty or a static path, the kernel reports success without running the helper. */

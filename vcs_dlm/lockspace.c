@@ -138,7 +138,7 @@ static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_c
 		.members = ls->members,
 		.nr_members = change->nr_members,
 		.left = ls->left,
-		/* The DLM treats those that do not fit as failed, and their journals are checked. */
+		/* The DLM treats those that do not fit as failed. Their journals are checked. */
 		.nr_left = min_t(u32, change->nr_left, ARRAY_SIZE(ls->left)),
 		.done_delay_ms = replay_delay_ms(ls, change),
 	};

@@ -92,7 +92,8 @@ static void nodes_begin_recovery_locked(const struct vcs_change *change)
 	for (i = 0; i < change->nr_members; i++) {
 		has_new_member |= change->members[i].joined;
 		if (member_is_older(&change->members[i], change->local))
-			older[nr_older++] = (struct older_member){ change->members[i].nodeid, true };
+			older[nr_older++] =
+				(struct older_member){ change->members[i].nodeid, true };
 	}
 
 	recovery = change->id;

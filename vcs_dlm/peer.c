@@ -31,7 +31,7 @@
 /* A hello fills a segment, so a link is up only if it carries everything. */
 #define HELLO_SIZE	CONN_SEGMENT_SIZE
 
-static_assert(CONN_BUFFER_SIZE >= sizeof(struct stream_frame) + STREAM_MESSAGE_MAX);
+static_assert(sizeof(struct stream_frame) + STREAM_MESSAGE_MAX <= CONN_BUFFER_SIZE);
 
 static bool peer_is_dialed(const struct peer *peer)
 {
@@ -317,7 +317,8 @@ void peer_show(struct peer *peer, struct seq_file *seq)
 				   link->is_up ? "up" : link->has_warned &&
 				   link->remote.state == VCS_LINK_UP ? "blocked" : "down",
 				   jiffies_to_msecs(jiffies - link->since),
-				   link->errors + (link->conn ? conn_retransmissions(link->conn) : 0));
+				   link->errors +
+				   (link->conn ? conn_retransmissions(link->conn) : 0));
 	mutex_unlock(&peer->lock);
 }
 

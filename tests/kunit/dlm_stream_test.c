@@ -207,7 +207,8 @@ static void impossible_frames_are_rejected_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(frames); i++) {
 		for (j = 0; j < 3; j++)
 			bytes[j] = cpu_to_le32(frames[i][j]);
-		KUNIT_EXPECT_EQ(test, stream_read(stream, bytes, sizeof(bytes), &progress), -EPROTO);
+		KUNIT_EXPECT_EQ(test, stream_read(stream, bytes, sizeof(bytes), &progress),
+				-EPROTO);
 	}
 	KUNIT_EXPECT_TRUE(test, list_empty(&stream->undelivered));
 }

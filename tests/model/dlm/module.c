@@ -56,7 +56,7 @@ void report_update_members(const struct vcs_change *change)
 /* The model sends no reports. */
 void report_receive(u32 nodeid, const void *data, size_t len)
 {
-	BUG_ON(true);
+	model_fail("node %u has sent a report", nodeid);
 }
 
 void report_set_stalled_peer(u32 nodeid)
@@ -67,7 +67,7 @@ int transport_start(const struct vcs_listener *listener, u32 nodeid, u64 session
 {
 	static u64 previous;
 
-	BUG_ON(session == previous);
+	WARN_ON(session == previous);
 	previous = session;
 	self->session = session;
 	return 0;

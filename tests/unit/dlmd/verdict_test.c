@@ -109,7 +109,9 @@ static void survivors_keep_quorum(void **state)
 
 static void peers_go_if_quorum_needs_the_culprit_unless_it_loses_packets(void **state)
 {
-	const char *culprits[] = { "- cut:2:x cut:3:x end", "- cut:2:xl cut:3:xl end" };
+	static const char *const culprits[] = {
+		"- cut:2:x cut:3:x end", "- cut:2:xl cut:3:xl end",
+	};
 
 	for (int lossy = 0; lossy < 2; lossy++) {
 		REPORTS(culprits[lossy], FINE, FINE);
