@@ -336,6 +336,22 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
 
 
 @with_vcs_dlm
+@pytest.mark.lab(fix='do-not-sleep-for-half-a-second')
+def test_node_joins_while_the_first_mounter_demotes_its_locks(lab):
+    cluster = Cluster(lab)
+    lab.hosts[1].use_kernel_patch('gfs2', 'slow-first-mount')
+    filesystem = gfs2.Gfs2(cluster)
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    filesystem.mkfs()
+    first = filesystem.start_mount(1)
+    lab.wait_for('first mount done', 1, 'kernel')
+    filesystem.mount(2)
+    first.result()
+    filesystem.write_on_all([1, 2])
+
+
+@with_vcs_dlm
 @pytest.mark.lab(fix='clear-the-frozen-state')
 def test_write_during_a_thaw_causes_no_error(lab):
     for host in lab.hosts.values():
