@@ -78,6 +78,8 @@ void sim_detection_inject_fault(struct sim *sim)
 	u32 timeout = cman_config_failure_timeout_ms(&sim->config);
 	u32 beat = sim->config.heartbeat_ms, i;
 	u64 victims = choose_victims(sim);
+	/* A second view may need the next heartbeats, which report that the first was learned. */
+	u32 views_ms = AGREEMENT_MS + (hweight64(victims) - 1) * (beat + AGREEMENT_MS);
 
 	switch ((enum fault)(sim->seed % FAULT_COUNT)) {
 	case FAULT_OUTAGE:
@@ -94,7 +96,7 @@ void sim_detection_inject_fault(struct sim *sim)
 		break;
 	case FAULT_PANIC:
 		crash_victims(sim, victims, ~0ULL);
-		schedule_check(sim, hweight64(victims) * AGREEMENT_MS, victims, true);
+		schedule_check(sim, views_ms, victims, true);
 		model_cover("removal after a death notice", 1);
 		break;
 	case FAULT_PANIC_PARTLY_HEARD:
@@ -106,7 +108,7 @@ void sim_detection_inject_fault(struct sim *sim)
 	default:
 		crash_victims(sim, victims, 0);
 		schedule_check(sim, timeout - beat, victims, false);
-		schedule_check(sim, timeout + beat / 10 + AGREEMENT_MS, victims, true);
+		schedule_check(sim, timeout + beat / 10 + views_ms, victims, true);
 		model_cover("removal at the failure timeout", 1);
 	}
 }
