@@ -193,6 +193,19 @@ def test_posix_locks_work_across_mounts_and_failures(lab):
     filesystem.finish(1, 3)
 
 
+def test_sole_user_of_a_file_gets_no_posix_lock_without_quorum(lab):
+    gfs2.Gfs2(Cluster(lab)).start()
+    kill_jobs(spawn_until(lab.hosts[1], f'holder posix {FILE}', 'locked'))
+    since = lab.cursor()
+    lab.network.partition([1], [2], [3])
+    lab.wait_for('"quorate":false', 1, 'monitor', since)
+    holder = lab.hosts[1].spawn(f'exec holder posix {FILE}', 'holder')
+    lab.sleep(0.3)
+    assert not holder.text(), 'granted without quorum'
+    lab.network.heal()
+    wait_output(lab, holder, 'locked')
+
+
 def count_frames(lab):
     return sum(lab.network.count(a, b)[0] for a in lab.nodeids for b in lab.nodeids if a != b)
 
