@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests agreed messages: total order, flow control, and recovery after the coordinator fails. */
+#include "../../cman_plugin/proto/wide.h"
 #include "sm_world.h"
 #include "suite.h"
 
@@ -315,6 +316,41 @@ static void foreign_learn_is_no_progress_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, *learned, learn.slot);
 }
 
+/* Nothing else would make an acceptor use small packets, and the next view waits for the value. */
+static void promise_of_a_wide_batch_uses_small_packets_test(struct kunit *test)
+{
+	struct sm_world *w = create_wide_world(test, SM_NODES);
+	const struct cman_action *action = w->actions.list;
+	struct cman_sm *sm = w->nodes[2].sm;
+	struct cman_msg prepare = {
+		.type = CMAN_MSG_PREPARE,
+		.uuid = sm->state.uuid,
+		.generation = sm->state.generation,
+	};
+
+	w->drop_type = CMAN_MSG_COMMIT;
+	submit_burst(w, 1);
+	prepare.slot = sm->paxos.slot + 1;
+	prepare.ballot = sm->paxos.acceptor.ballot + 1;
+	KUNIT_ASSERT_EQ(test, sm_inject(w, 1, 2, &prepare), CMAN_DROP_NONE);
+	KUNIT_ASSERT_EQ(test, action->type, CMAN_ACT_SEND);
+	KUNIT_EXPECT_EQ(test, action->send.data[0], CMAN_MSG_PROMISE);
+	KUNIT_EXPECT_TRUE(test, action->send.wide);
+	KUNIT_EXPECT_FALSE(test, action->send.large_packets);
+}
+
+static void coordinator_has_room_for_a_batch_of_each_member_test(struct kunit *test)
+{
+	struct cman_sm *sm = create_wide_world(test, SM_NODES)->nodes[0].sm;
+	u32 nr;
+
+	for (nr = 1; nr <= CMAN_NODES_MAX; nr++) {
+		sm->state.nr_members = nr;
+		KUNIT_EXPECT_GE(test, cman_wide_batch_max_len(sm), CMAN_BATCH_MAX);
+		KUNIT_EXPECT_LE(test, nr * cman_wide_batch_max_len(sm), sizeof(sm->agreed.queued));
+	}
+}
+
 static struct kunit_case cman_agreed_cases[] = {
 	KUNIT_CASE(all_nodes_deliver_in_same_order_test),
 	KUNIT_CASE(next_proposal_replaces_lost_decide_test),
@@ -329,6 +365,8 @@ static struct kunit_case cman_agreed_cases[] = {
 	KUNIT_CASE(commit_must_match_the_accepted_value_test),
 	KUNIT_CASE(member_catches_up_on_wide_batches_without_a_tick_test),
 	KUNIT_CASE(foreign_learn_is_no_progress_test),
+	KUNIT_CASE(promise_of_a_wide_batch_uses_small_packets_test),
+	KUNIT_CASE(coordinator_has_room_for_a_batch_of_each_member_test),
 	{}
 };
 

@@ -76,6 +76,19 @@ static void recurring_pause_gets_another_interval_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
+/* Node 4 has long been silent too, so the network may be failing rather than node 5. */
+static void second_silent_member_defers_the_report_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 5, false);
+
+	sm_crash_node(w, 4, 2);
+	/* Its last heartbeat arrived between two ticks. */
+	w->nodes[0].sm->detect.peers[4].member.deadline_ms += 20;
+	sm_crash_node(w, 3, w->config.dead_threshold - 2);
+	run_deadline(w, 50);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).unreachable, 0);
+}
+
 /* A node that is a majority by itself needs no reports, so only its tick can reveal its pause. */
 static void deadline_after_pause_removes_no_node_test(struct kunit *test)
 {
@@ -546,6 +559,7 @@ static struct kunit_case cman_detect_cases[] = {
 	KUNIT_CASE(node_is_removed_at_its_deadline_test),
 	KUNIT_CASE(disputed_death_waits_one_interval_test),
 	KUNIT_CASE(recurring_pause_gets_another_interval_test),
+	KUNIT_CASE(second_silent_member_defers_the_report_test),
 	KUNIT_CASE(deadline_after_pause_removes_no_node_test),
 	KUNIT_CASE(dying_coordinator_is_removed_as_failed_test),
 	KUNIT_CASE(notice_that_coordinator_misses_costs_the_timeout_test),
