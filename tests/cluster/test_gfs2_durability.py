@@ -176,15 +176,20 @@ def test_concurrent_direct_appends_overwrite_nothing(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.also(release=['uml-trixie'])
 @pytest.mark.lab(fix='retry-a-rename')
 def test_rename_waits_for_a_node_with_a_slow_disk(lab):
+    """The reader is first in the queue, so the rename gives up its place without a cancel."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     lab.hosts[1].run(f'echo first >{FILE} && sync')
     lab.hosts[2].run(f'echo second >>{FILE}')
     lab.disk.hold(2)
+    reader = lab.hosts[1].start(f'exec cat {FILE}')
+    lab.sleep(0.1)
     rename = lab.hosts[1].start(f'exec mv {FILE} {FILE}.new')
     lab.sleep(8)
     lab.disk.release(2)
+    assert reader.result().split() == ['first', 'second']
     rename.result()
     assert lab.hosts[3].run(f'cat {FILE}.new').split() == ['first', 'second']
     filesystem.finish(fsck=True)
