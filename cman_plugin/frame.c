@@ -184,24 +184,30 @@ bool cman_frame_build(struct cman_transport *transport, struct cman_path *path,
 	return usable;
 }
 
+static bool try_to_send_on_queue(struct sk_buff *skb, unsigned int index)
+{
+	struct netdev_queue *queue = netdev_get_tx_queue(skb->dev, index);
+	netdev_tx_t status = NETDEV_TX_BUSY;
+
+	if (!__netif_tx_trylock(queue))
+		return false;
+	skb_set_queue_mapping(skb, index);
+	if (!netif_xmit_frozen_or_stopped(queue))
+		status = netdev_start_xmit(skb, skb->dev, queue, false);
+	__netif_tx_unlock(queue);
+	return dev_xmit_complete(status);
+}
+
 void cman_frame_send_atomic(struct net *net, struct sk_buff *skb)
 {
 	struct net_device *card = dev_get_by_index_rcu(net, skb->skb_iif);
-	netdev_tx_t status = NETDEV_TX_BUSY;
-	struct netdev_queue *queue;
 	unsigned int i;
 
 	if (!card || !can_send_atomically(card) || !netif_running(card) ||
 	    !netif_device_present(card) || !netif_carrier_ok(card))
 		return;
 	skb->dev = card;
-	for (i = 0; i < card->real_num_tx_queues && !dev_xmit_complete(status); i++) {
-		queue = netdev_get_tx_queue(card, i);
-		if (!__netif_tx_trylock(queue))
-			continue;
-		skb_set_queue_mapping(skb, i);
-		if (!netif_xmit_frozen_or_stopped(queue))
-			status = netdev_start_xmit(skb, card, queue, false);
-		__netif_tx_unlock(queue);
-	}
+	for (i = 0; i < card->real_num_tx_queues; i++)
+		if (try_to_send_on_queue(skb, i))
+			break;
 }
