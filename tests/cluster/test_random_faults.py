@@ -93,6 +93,8 @@ def test_checks_fail_on_a_broken_product(lab, defect):
     ([Cut([2], [3], seconds=2)], [2, 3], [2, 3]),
     ([Cut([1, 4], [2, 3], seconds=2)], [2, 3], []),
     ([Cut([1, 4], [2, 3], seconds=2), SetVotes(1, 2, 2)], ALL, [1, 4]),
+    ([Cut([1, 4], [2, 3], seconds=2), Cut([1], [4], at=0.25, seconds=1.5)], [2, 3], []),
+    ([Cut([1, 4], [2, 3], seconds=2), Cut([1], [4], seconds=2)], [], []),
     ([Cut(ALL, ALL, seconds=9)], [], []),
     ([Cut(ALL, ALL, (0,), seconds=9), Cut([2], ALL, (1,), seconds=0.3)], [], []),
     ([Cut(ALL, ALL, (0,), seconds=9), Ifdown(2, 1, seconds=9)], [2], [2]),

@@ -389,8 +389,12 @@ def may_go_down(node, since, until, nodeids, faults, tie_breaker):
         silent_since = {pair: silent_since.get(pair, time) for pair in silent}
         unrepaired = {(a, b) for a, b, _ in lossy(lambda each: each.began <= time <= each.ended)}
         severed = on_all_links(lossy(lambda each: each.total and each.began <= time <= each.ended))
-        for pair in silent & unrepaired:
-            if node not in pair or time < max(since, silent_since[pair] + TOLERATED_SILENCE - STEP):
+        # A side that has just been severed does not know that yet. It may propose a removal, and
+        # a proposal cannot be withdrawn.
+        noticed = {pair for pair in silent if time >= silent_since[pair] + TOLERATED_SILENCE - STEP}
+        severed &= noticed
+        for pair in noticed & unrepaired:
+            if node not in pair or time < since:
                 continue
             side = set(pair) - {node}
             for _ in nodeids:
