@@ -99,7 +99,7 @@ conformance:
 		--provider-options="$(OPTIONS)" $(PYTEST)
 
 bench:
-	@scripts/deps qemu corosync kunit $(if $(filter realtime,$(PARTS)),check-release)
+	@scripts/deps qemu corosync kunit
 	@$(python) -m bench $(PARTS) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(DOCUMENT),--document)
 
 clean:

@@ -97,8 +97,8 @@ def format_userbridge_report(rows):
     round_trips = views['deliver'][0] / MESSAGES_PER_VIEW / views['family'][0]
     return (results.rst_table(['microseconds since VIEW was sent', 'median', 'p99'], steps) +
             f'\nEach of the {MESSAGES_PER_VIEW} messages takes {round_trips:.2f} netlink round '
-            f'trips (goal: at most 3).\nMessages per second: {vcs:.0f} through VCS, {cpg:.0f} '
-            f'through libcpg alone; the ratio is {vcs / cpg:.2f} (goal: at least 0.7).\n')
+            f'trips.\nMessages per second: {vcs:.0f} through VCS, {cpg:.0f} '
+            f'through libcpg alone; the ratio is {vcs / cpg:.2f}.\n')
 
 
 def measure_group_recovery(options):
@@ -125,8 +125,8 @@ def format_group_report(rows):
 
 
 PARTS = {
-    'bridge': results.Part('View changes and agreed messages through vcs_userbridge',
+    'bridge': results.Part('View changes and messages through vcs_userbridge, in QEMU',
                            measure_userbridge, format_userbridge_report),
-    'groups': results.Part('The recovery of groups, with vcs_cman',
+    'groups': results.Part('The recovery of groups with vcs_cman, in QEMU',
                            measure_group_recovery, format_group_report),
 }

@@ -23,6 +23,8 @@ class CorosyncNode(UserbridgeNode):
 
     PROVIDER = 'corosync'
     SOFTWARE = (COROSYNC, initramfs.packaged_programs('dlm', 'dlm_controld'))
+    # Further lines of dlm.conf.
+    DLM_OPTIONS = ''
 
     # The event cursor of the last join. Earlier memberships may be from before a reboot.
     _joined_at = 0
@@ -63,8 +65,10 @@ class CorosyncNode(UserbridgeNode):
     def start_dlm_controld(self, protocol='tcp'):
         gfs2.load_modules(self.host, manager='')
         self.host.run(DLM_DIRECTORIES)
-        self.host.put('/etc/dlm/dlm.conf', f'protocol={protocol}\n' + DLM_CONF + ''.join(
-            f'connect lab node={nodeid} port={nodeid}\n' for nodeid in self.cluster.nodeids))
+        ports = ''.join(f'connect lab node={nodeid} port={nodeid}\n'
+                        for nodeid in self.cluster.nodeids)
+        self.host.put('/etc/dlm/dlm.conf',
+                      f'protocol={protocol}\n{self.DLM_OPTIONS}{DLM_CONF}{ports}')
         self.host.start('exec dlm_controld -D >/run/dlm.log 2>&1')
         # The DLM refuses mounts until it knows the local node.
         local = f'/sys/kernel/config/dlm/cluster/comms/{self.nodeid}/local'
