@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Named presets for the failure detection timing. bench/protocol measures how much packet loss and
- * delay each preset tolerates; the results are in Documentation/internals/cman.rst.
+ * Named presets for the failure detection timing. tests/bench/protocol measures how much packet
+ * loss and delay each preset tolerates; the results are in Documentation/internals/cman.rst.
  */
 #ifndef _CMAN_PROTO_PROFILE_H
 #define _CMAN_PROTO_PROFILE_H

@@ -44,7 +44,7 @@ def test_vcs_dlm_passes_gcc_and_sparse():
 def test_modules_pass_gcc_and_sparse(tree=TOP):
     kdir = support.run(support.SCRIPTS / 'kernel-headers')
     separate = [os.path.dirname(name) for name in
-                tracked_files(tree, 'tests/*Kbuild', 'bench/*Kbuild', ':!tests/kunit')]
+                tracked_files(tree, 'tests/*Kbuild', ':!tests/kunit')]
     for directory in '.', *separate:
         build_with_checks(tree, 'scripts/module-build', '-m', directory, 'style', kdir)
     modules = list((tree / 'build/style').rglob('*.ko'))
@@ -83,7 +83,7 @@ def test_userspace_has_no_clang_warnings(tree=TOP):
     for flags in special.values():
         if '-D__KERNEL__' in flags:
             flags += KERNEL_EXEMPTIONS
-    for name in tracked_files(tree, 'tests/model/sim/*.c', 'bench/protocol/*.c'):
+    for name in tracked_files(tree, 'tests/model/sim/*.c', 'tests/bench/protocol/*.c'):
         special[name] = [*(f'-I{path}' for path in SIMULATOR_INCLUDES), '-D_GNU_SOURCE']
     # Use the same flags as tests/unit/Makefile.
     for name in tracked_files(tree, 'tests/unit/*.c'):

@@ -57,7 +57,7 @@ def unpacking_statement(tree, call):
 
 def test_doc_sections_used_by_tests_exist():
     findings, calls = [], 0
-    for name in tracked_files(TOP, 'tests/*.py', 'bench/*.py'):
+    for name in tracked_files(TOP, 'tests/*.py'):
         text = read(TOP, name)
         if not any(f'{reader}(' in text for reader in READERS):
             continue

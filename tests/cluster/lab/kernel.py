@@ -44,7 +44,7 @@ def read_stripped_modules(built):
     modules = {}
     with tempfile.NamedTemporaryFile() as stripped:
         for path in sorted(built.rglob('*.ko')):
-            if path.relative_to(built).parts[0] not in ('tests', 'bench'):
+            if path.relative_to(built).parts[0] != 'tests':
                 support.run('strip', '-g', '-o', stripped.name, path)
                 modules[path.name] = pathlib.Path(stripped.name).read_bytes()
     return modules

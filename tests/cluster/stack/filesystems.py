@@ -23,11 +23,6 @@ ROOM = 64
 FENCED = 'reservation conflict|critical nexus error|softdog: Initiating'
 
 
-def recommended_journal_size():
-    """Return the size that mkfs.gfs2 chooses for the journals on a disk of 100 GB."""
-    return 128
-
-
 def partition_size(nodes=3, journal=8, room=ROOM):
     """Return the size of one partition. mkfs.gfs2 limits the journals to half of the device."""
     return room + 2 * nodes * journal

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Real-time load on a node whose daemons run under systemd; for a test and a benchmark."""
+"""Real-time load on a node whose daemons run under systemd."""
 
 # Options for guest/hog.c. Keep this order, because the second load disables real-time throttling
 # until the next boot.

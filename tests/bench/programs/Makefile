@@ -3,8 +3,8 @@
 # Builds the user-space programs of the benchmarks. See Kbuild for the modules.
 
 here := $(dir $(abspath $(lastword $(MAKEFILE_LIST))))
-tools := $(here)../../build/tools
-O := $(here)../../build/bench
+tools := $(here)../../../build/tools
+O := $(here)../../../build/bench
 CFLAGS ?= -O2 -g -Wall -Wextra
 
 nl := libnl-3.0 libnl-genl-3.0

@@ -32,13 +32,13 @@ VIEW_STEPS = {
 
 
 def add_bench_programs(archive):
-    support.make('bench/programs')
+    support.make('tests/bench/programs')
     for name in 'viewbench', 'cpgbench':
         archive.add_program(support.BUILD / 'bench' / name)
     stock = kernel.get('stock')
-    built = support.run(support.SCRIPTS / 'module-build', '-m', 'bench/programs',
+    built = support.run(support.SCRIPTS / 'module-build', '-m', 'tests/bench/programs',
                         stock.flavour, stock.tree)
-    for module in sorted(pathlib.Path(built, 'bench/programs').glob('*.ko')):
+    for module in sorted(pathlib.Path(built, 'tests/bench/programs').glob('*.ko')):
         archive.copy(f'lib/modules/{stock.release}/updates/{module.name}', module)
 
 

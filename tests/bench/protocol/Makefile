@@ -2,7 +2,7 @@
 #
 # Builds build/bench/protocol, which uses the simulator's clock and event queue.
 
-top := ../..
+top := ../../..
 sim := $(top)/tests/model/sim
 
 $(top)/build/bench/protocol: bench.c $(sim)/heap.c $(sim)/rng.c $(sim)/sim.h \

@@ -16,7 +16,7 @@ STACKS = {'vcs': (comparison.Vcs, 'flood'), 'corosync': (comparison.Corosync, 'c
 
 
 def add_cpgbench(archive):
-    support.make('bench/programs')
+    support.make('tests/bench/programs')
     archive.add_program(support.BUILD / 'bench/cpgbench')
 
 
