@@ -694,7 +694,7 @@ static bool outage_may_be_ending(const struct cman_sm *sm)
 }
 
 /* The last heartbeat that can save a member is due exactly at its deadline, so allow for jitter. */
-static u64 overdue_at_ms(const struct cman_sm *sm, u32 index)
+static u64 timeout_at_ms(const struct cman_sm *sm, u32 index)
 {
 	return sm->detect.peers[index].member.deadline_ms + sm->config.heartbeat_ms / 10 + 1;
 }
@@ -703,11 +703,11 @@ static u64 overdue_at_ms(const struct cman_sm *sm, u32 index)
  * Return the members that have timed out while this node and the network were evidently working.
  * After a pause of this node, the deadlines are wrong until the tick has extended them.
  */
-static cman_set overdue_members(const struct cman_sm *sm)
+static cman_set timed_out_members(const struct cman_sm *sm)
 {
 	const struct cman_detect *detect = &sm->detect;
 	u64 wary_ms = WARY_TIMEOUTS * cman_failure_timeout_ms(sm);
-	cman_set overdue = 0;
+	cman_set timed_out = 0;
 	u32 i;
 
 	if (!happened_within(sm, detect->tick_ms, 2 * sm->config.heartbeat_ms) ||
@@ -715,32 +715,32 @@ static cman_set overdue_members(const struct cman_sm *sm)
 	    happened_within(sm, detect->resumed_ms, wary_ms))
 		return 0;
 	cman_for_each(i, sm->members & cman_monitored_nodes(sm)) {
-		if (sm->now >= overdue_at_ms(sm, i))
-			overdue |= cman_bit(i);
+		if (sm->now >= timeout_at_ms(sm, i))
+			timed_out |= cman_bit(i);
 		else if (has_long_gap(sm, &detect->peers[i].member))
 			return 0;
 	}
-	return overdue && cman_is_majority(sm, sm->members & ~overdue) ? overdue : 0;
+	return timed_out && cman_is_majority(sm, sm->members & ~timed_out) ? timed_out : 0;
 }
 
-/* Return the overdue members if every other member reports all of them as unreachable, else 0. */
+/* Return the timed-out members if all others report each of them as unreachable, else 0. */
 static cman_set unanimously_dead_members(const struct cman_sm *sm)
 {
-	cman_set overdue = overdue_members(sm);
+	cman_set timed_out = timed_out_members(sm);
 	u32 i;
 
-	cman_for_each(i, sm->members & cman_monitored_nodes(sm) & ~overdue) {
+	cman_for_each(i, sm->members & cman_monitored_nodes(sm) & ~timed_out) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (!cman_peer_is_in_same_view(sm, track) || (overdue & ~track->unreachable))
+		if (!cman_peer_is_in_same_view(sm, track) || (timed_out & ~track->unreachable))
 			return 0;
 	}
-	return overdue;
+	return timed_out;
 }
 
 bool cman_detect_between_ticks(struct cman_sm *sm)
 {
-	cman_set unreported = overdue_members(sm) & ~sm->detect.unreachable;
+	cman_set unreported = timed_out_members(sm) & ~sm->detect.unreachable;
 
 	sm->detect.unreachable |= unreported;
 	if (unreported)
@@ -757,8 +757,8 @@ u64 cman_detect_next_deadline(const struct cman_sm *sm)
 	u32 i;
 
 	cman_for_each(i, sm->members & cman_monitored_nodes(sm))
-		if (overdue_at_ms(sm, i) > sm->now)
-			first = min_t(u64, first, overdue_at_ms(sm, i));
+		if (timeout_at_ms(sm, i) > sm->now)
+			first = min_t(u64, first, timeout_at_ms(sm, i));
 	return first < next_tick_ms ? first : 0;
 }
 

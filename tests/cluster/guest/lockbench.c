@@ -71,7 +71,7 @@ static short request(int fd, int cmd, short type, off_t start, off_t len)
 	struct flock lock = { .l_type = type, .l_start = start, .l_len = len };
 
 	if (fcntl(fd, cmd, &lock))
-		err(1, "lock request at byte %lld", (long long)start);
+		err(1, "lock at byte %lld", (long long)start);
 	return lock.l_type;
 }
 
@@ -176,7 +176,7 @@ static long positive(const char *text)
 	long value = strtol(text, &end, 10);
 
 	if (*end || value < 1)
-		errx(2, "\"%s\" is not a positive number", text);
+		errx(2, "\"%s\" is not a number above 0", text);
 	return value;
 }
 

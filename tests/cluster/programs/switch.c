@@ -84,8 +84,8 @@ struct port {
 	unsigned int lost_subnets;
 
 	STAILQ_HEAD(, frame) queue;	/* frames for the host */
-	unsigned int queued, max_queued;
 	STAILQ_HEAD(, frame) sending;	/* with a rate: frames that the host is still sending */
+	unsigned int queued, max_queued;
 	uint64_t sending_until_ns, receiving_until_ns;
 	size_t received;		/* bytes of an incomplete frame */
 	uint8_t input[LENGTH_BYTES + MAX_FRAME];
