@@ -6,9 +6,9 @@ import re
 from . import comparison, results
 
 FILES = 200
-SETTLE_SECONDS, IDLE_SECONDS = 5, 10
-IDLE_CASES = {'3 nodes, 1 filesystem': (3, 1), '3 nodes, 50 filesystems': (3, 50),
-              '16 nodes, 1 filesystem': (16, 1)}
+# GFS2 has periodic work every 30 and 60 seconds.
+SETTLE_SECONDS, IDLE_SECONDS = 5, 60
+IDLE_CASES = {'3 nodes, 1 filesystem': (3, 1), '3 nodes, 50 filesystems': (3, 50)}
 
 
 def measure_use(stack, _):

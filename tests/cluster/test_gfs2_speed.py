@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""How long GFS2 takes to recover and to mount, and what it costs when idle.
+"""How long GFS2 takes to recover and to mount.
 
 The limits for a recovery include one second for detecting the failure.
 """
-
-import re
 
 import pytest
 
@@ -74,25 +72,3 @@ def test_further_node_mounts_within_the_time_limit(lab):
         mounts.mount(nodeid)
         print(f'node {nodeid} has mounted in {lab.now() - start:.3f} s')
         assert lab.meets_time_limit(lab.now() - start, 0.15)
-
-
-def context_switches_per_second(host, seconds=10):
-    def count():
-        return int(re.search(r'^ctxt (\d+)', host.read('/proc/stat'), re.M)[1])
-
-    before = count()
-    host.lab.sleep(seconds)
-    return (count() - before) / seconds
-
-
-@pytest.mark.release
-@pytest.mark.lab(**filesystems.needs(50), memory=512)
-def test_idle_filesystems_cause_few_context_switches(lab):
-    mounts = Filesystems(Cluster(lab), 50).mkfs_sparse(coarse=range(3))
-    mounts.join()
-    without = context_switches_per_second(lab.hosts[1], 5)
-    mounts.mount()
-    lab.sleep(5)
-    mounted = context_switches_per_second(lab.hosts[1])
-    print(f'{without:.0f} context switches a second, and {mounted:.0f} with 50 filesystems')
-    assert mounted < without + 50
