@@ -102,10 +102,10 @@ def test_mount_of_a_disk_copy_is_refused(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(hosts=5, providers=['cman'])
+@pytest.mark.lab(hosts=5, providers=['cman'], disk_size=128)
 def test_copies_are_refused_among_simultaneous_mounts(lab):
     cluster = Cluster(lab)
-    original = gfs2.Gfs2(cluster).start(1, 2)
+    original = gfs2.Gfs2(cluster).start(1, 2, journals=5)
     original.unmount(2)
     copies = {nodeid: copy_disk_without_location(original, nodeid) for nodeid in (3, 5)}
 

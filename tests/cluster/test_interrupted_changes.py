@@ -133,6 +133,8 @@ def test_node_that_forced_quorum_is_told_how_to_join_the_old_majority(lab):
     for nodeid in 1, 2:
         lab.hosts[nodeid].kill()
     configuration.wait_output(third, 'status', 'vcsctl quorum force -h')
+    for nodeid in 1, 2:
+        cluster[3].wait_kernel_message(f'node {nodeid}: suspected')
     third.run('exec vcsctl quorum force lab node1 node2 --yes', 120)
     since = lab.cursor()
     lab.network.partition([1, 2], [3])

@@ -34,8 +34,10 @@ def test_journal_replays_are_spread_over_the_survivors(lab):
     # Check this only in virtual time: the preferred replayer starts only milliseconds earlier, so
     # in real time another node may win.
     if lab.mode == 'virtual':
-        assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
-                [(1, 2), (2, 1), (3, 1), (4, 2), (5, 1), (5, 2)])
+        found = sorted((int(event.match[1]), event.nodeid) for event in searches)
+        # Node 1 keeps trying the journal that it cannot replay, until node 2 has done that.
+        tries = max(1, found.count((5, 1)))
+        assert found == [(1, 2), (2, 1), (3, 1), (4, 2), *[(5, 1)] * tries, (5, 2)]
     assert lab.meets_time_limit(lab.now() - failure, 1.5), \
         'a survivor waited for GFS2 to retry a busy journal'
     mounts.verify_synced_writes(1)
