@@ -3,6 +3,7 @@
 
 import pytest
 
+from lab.host import Host
 from stack import filesystems
 from stack.cluster import Cluster
 
@@ -13,12 +14,6 @@ ANNOUNCED_LIMIT = 0.05
 ENDS = {'panic': 'echo c >/proc/sysrq-trigger', 'sysrq-b': 'echo b >/proc/sysrq-trigger',
         'reboot': 'exec busybox reboot -nf', 'poweroff': 'exec busybox poweroff -nf'}
 HOOKS_PATCH = 'tests/cluster/patches/death-hooks.patch'
-
-
-def end_kernel(host, how='panic'):
-    host.allow('Kernel panic|sysrq')
-    host.expect_exit()
-    host.start(ENDS[how])
 
 
 def pretend(host, what):
@@ -33,7 +28,7 @@ def form(lab, **parameters):
     return cluster
 
 
-def seconds_until_removed(cluster, victim, fail):
+def seconds_until_removed(cluster, victim, fail=Host.end_kernel):
     """Call fail(host), and return the time until the last survivor has a view without it."""
     lab = cluster.lab
     since, start = lab.cursor(), lab.now()
@@ -49,7 +44,7 @@ def test_silent_node_is_removed_at_the_failure_timeout(lab):
     sent = lab.network.count(1, 2)
     while lab.network.count(1, 2) == sent:
         lab.sleep(0.002)
-    seconds = seconds_until_removed(cluster, 1, lambda host: host.kill())
+    seconds = seconds_until_removed(cluster, 1, Host.kill)
     assert TIMEOUT - HEARTBEAT / 4 < seconds < TIMEOUT + HEARTBEAT / 4
 
 
@@ -72,7 +67,7 @@ def test_gfs2_recovers_at_once_after_a_death_notice(lab, how, victim):
     mounts.expect_failure(victim)
 
     since, start = lab.cursor(), lab.now()
-    end_kernel(lab.hosts[victim], how)
+    lab.hosts[victim].end_kernel(ENDS[how])
     lab.sleep(0.002)
     mounts.release_writers(*survivors)
     synced = mounts.wait_lines(survivors, since).values()
@@ -87,7 +82,7 @@ def test_death_notice_does_not_replace_the_fence(lab):
     cluster = Cluster(lab).start()
     since = lab.cursor()
     lab.power.set_mode('failing', target=3)
-    assert seconds_until_removed(cluster, 3, end_kernel) < ANNOUNCED_LIMIT
+    assert seconds_until_removed(cluster, 3) < ANNOUNCED_LIMIT
     lab.sleep(2 * TIMEOUT)
     assert not cluster.find_journal_replays(since)
     lab.power.set_mode('normal')
@@ -98,7 +93,7 @@ def test_death_notice_does_not_replace_the_fence(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=2)
 def test_second_of_two_nodes_fences_a_dying_peer_without_delay(lab):
-    assert seconds_until_removed(form(lab, two_node=True), 1, end_kernel) < ANNOUNCED_LIMIT
+    assert seconds_until_removed(form(lab, two_node=True), 1) < ANNOUNCED_LIMIT
 
 
 @pytest.mark.lab(links=2)
@@ -112,14 +107,30 @@ def test_panic_is_announced_through_a_bridge_and_ipv6_on_the_second_link(lab):
     peers = '+'.join(f'{nodeid}@10.77.0.{nodeid}/[fd00::{nodeid}]' for nodeid in lab.nodeids)
     cluster = form(lab, options=f'peers={peers}')
     lab.network.set_loss({(3, 1): 1, (3, 2): 1}, link=0)
-    assert seconds_until_removed(cluster, 3, end_kernel) < ANNOUNCED_LIMIT
+    assert seconds_until_removed(cluster, 3) < ANNOUNCED_LIMIT
+
+
+@pytest.mark.slow
+@pytest.mark.lab(mode='qemu')
+def test_panic_is_announced_through_a_vlan_on_a_bond(lab):
+    """Only Debian's kernel has these drivers."""
+    for host in lab.hosts.values():
+        host.run(f"""
+            modprobe -a bonding 8021q; ip link add bond type bond mode active-backup
+            ip address flush dev eth0; ip link set eth0 down; ip link set eth0 master bond
+            ip link set bond up; ip link add vlan link bond type vlan id 7; ip link set vlan up
+            ip address add {host.address}/24 dev vlan""")
+    cluster = form(lab)
+    since = lab.cursor()
+    lab.hosts[3].end_kernel()
+    cluster[1].wait_kernel_message('node 3: suspected: announced a panic', since)
 
 
 def test_notice_that_the_coordinator_misses_costs_only_the_timeout(lab):
     cluster = form(lab)
     since = lab.cursor()
     lab.network.cut(2, 1)
-    assert TIMEOUT - HEARTBEAT < seconds_until_removed(cluster, 2, end_kernel) < TIMEOUT + HEARTBEAT
+    assert TIMEOUT - HEARTBEAT < seconds_until_removed(cluster, 2) < TIMEOUT + HEARTBEAT
     assert cluster[3].find_kernel_messages('announced a panic or shutdown', since)
     cluster.wait_members([1, 3])
 
@@ -129,7 +140,7 @@ def test_panic_is_not_announced(lab, what):
     lab.hosts[3].use_patched_modules(HOOKS_PATCH)
     cluster = form(lab)
     pretend(lab.hosts[3], what)
-    assert seconds_until_removed(cluster, 3, end_kernel) > TIMEOUT - HEARTBEAT, 'announced'
+    assert seconds_until_removed(cluster, 3) > TIMEOUT - HEARTBEAT, 'announced'
 
 
 def test_panicked_node_sends_nothing_although_its_timers_run(lab):

@@ -34,12 +34,6 @@ def verify_counter(host, *jobs):
     assert int(host.run(f'cat {COUNTER}')) >= max(values)
 
 
-def panic(host):
-    host.allow('Kernel panic|sysrq')
-    host.expect_exit()
-    host.start('echo c >/proc/sysrq-trigger')
-
-
 def test_promises_do_not_pass_to_a_node_that_takes_the_place_of_another(lab):
     """Node 1 locks without messages, while its only peer changes from node 2 to node 3."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
@@ -74,7 +68,7 @@ def test_writes_of_a_panicked_node_land_before_its_lock_is_granted(lab):
     lab.power.set_mode('failing', target=1)
     since = lab.cursor()
     jobs = [lab.hosts[nodeid].spawn(f'exec counter {COUNTER}', 'counter') for nodeid in (2, 3)]
-    panic(lab.hosts[1])
+    lab.hosts[1].end_kernel()
     cluster[2].wait_kernel_message('announced a panic', since)
     lab.sleep(0.5)
     assert not lab.events.find(r'^\d+$', source='counter', since=since)
@@ -93,7 +87,7 @@ def test_leader_panics_during_a_flood_of_wide_batches(lab):
     floods = [lab.hosts[nodeid].spawn('exec flood 2 600 900 64', 'flood') for nodeid in (2, 3)]
     lab.sleep(0.05)
     assert all(job.running for job in floods)
-    panic(lab.hosts[1])
+    lab.hosts[1].end_kernel()
     assert len({job.result().split()[2] for job in floods}) == 1, 'the orders differ'
     wait_increments(lab, 2, 3)
     cluster.wait_members([2, 3])
@@ -112,9 +106,9 @@ def test_first_mounter_panics_and_then_the_node_that_replays_its_journal(lab):
     for nodeid in 2, 3:
         lab.disk.hold(nodeid)
     since = lab.cursor()
-    panic(lab.hosts[1])
+    lab.hosts[1].end_kernel()
     lab.wait_for('jid=0: Looking at journal', None, 'kernel', since)
-    panic(lab.hosts[2])
+    lab.hosts[2].end_kernel()
     for nodeid in 2, 3:
         lab.disk.release(nodeid)
     wait_increments(lab, 3)

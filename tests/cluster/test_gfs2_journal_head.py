@@ -172,3 +172,23 @@ def test_writes_after_a_wrapped_stray_header_are_replayed(lab):
     lab.hosts[2].kill()
     cluster[3].wait_kernel_message('jid=0: Journal replayed', since)
     assert filesystem.verify_synced_writes(3) == 2
+
+
+def test_log_continues_where_the_next_first_mount_will_look(lab):
+    """The linear search ends at a stray header. Bisection would find the header in block 1500."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster)
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    filesystem.mkfs()
+    journal = Journal.find_unused(lab.disk)[0]
+    size = len(journal.offsets)
+    journal.write(new_journal(size, 1500) | {100: size})
+
+    filesystem.mount(1)
+    assert cluster[1].find_kernel_messages('jid=0: Log headers are out of order')
+    filesystem.create_file_only_in_journal(1)
+    cluster.kill_and_wait_fenced(1)
+    filesystem.mount(2)
+    assert cluster[2].find_kernel_messages('jid=0: Journal replayed'), 'taken as clean'
+    assert filesystem.verify_synced_writes(2) == 1

@@ -88,6 +88,12 @@ class Host:
         self._power_off(mark or f'kill {self.nodeid}')
         self._log('killed')
 
+    def end_kernel(self, command='echo c >/proc/sysrq-trigger'):
+        """Start a command that ends the kernel, by default with a panic. The host stays off."""
+        self.allow('Kernel panic|sysrq')
+        self.expect_exit()
+        self.start(command)
+
     def expect_exit(self, ignore_after=None):
         """Allow the host to panic or reboot without failing the test. The host then stays off.
 

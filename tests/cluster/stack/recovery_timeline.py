@@ -100,9 +100,8 @@ def measure_failure(mounts):
     synced = {key: time - failure for key, time in mounts.wait_lines(survivors, since).items()}
     cpu += sum(node.host.cpu_seconds() for node in nodes)
 
-    first = max(min(synced[nodeid, number] for nodeid in survivors) for number in mounts.numbers)
     return {'nodes': len(cluster.nodeids), 'filesystems': len(mounts.numbers),
-            'journal': mounts.journal, 'virtual': lab.mode == 'virtual', 'first survivor': first,
+            'journal': mounts.journal, 'virtual': lab.mode == 'virtual',
             'all survivors': max(synced.values()), 'processor': cpu / len(nodes),
             **summarize_journal_head_lookups(nodes, since),
             'steps': _step_times(nodes, since, failure) |
