@@ -32,7 +32,7 @@ struct reach {
 	u32 nodeid;
 };
 
-struct held_lock {
+struct plock_held {
 	struct rb_node by_owner;
 	struct rb_node by_range;
 	struct reach reach;
@@ -88,9 +88,9 @@ u32 plock_table_user_usage(const struct plock_table *table, u32 uid)
 
 /* The interval trees */
 
-static struct held_lock *range_entry(const struct rb_node *node)
+static struct plock_held *range_entry(const struct rb_node *node)
 {
-	return rb_entry(node, struct held_lock, by_range);
+	return rb_entry(node, struct plock_held, by_range);
 }
 
 static struct reach reach_of_lock(const struct plock *lock)
@@ -118,7 +118,7 @@ static void reach_add_subtree(struct reach *reach, const struct rb_node *node)
 
 static void reach_propagate(struct rb_node *node, struct rb_node *stop)
 {
-	struct held_lock *held;
+	struct plock_held *held;
 
 	for (; node != stop; node = rb_parent(node)) {
 		held = range_entry(node);
@@ -145,7 +145,7 @@ static const struct rb_augment_callbacks reach_callbacks = {
 	.rotate = reach_rotate,
 };
 
-static void range_tree_insert(struct rb_root *tree, struct held_lock *held)
+static void range_tree_insert(struct rb_root *tree, struct plock_held *held)
 {
 	struct rb_node **link = &tree->rb_node, *parent = NULL;
 
@@ -213,28 +213,28 @@ bool plock_table_has_file(const struct plock_table *table, u64 number)
 /* Overlapping ranges of one owner compare as equal. */
 static int compare_owner_range(const void *key, const struct rb_node *node)
 {
-	const struct plock *a = key, *b = &rb_entry(node, struct held_lock, by_owner)->lock;
+	const struct plock *a = key, *b = &rb_entry(node, struct plock_held, by_owner)->lock;
 
 	return plock_cmp(a->owner, b->owner) ?: (a->start > b->end) - (a->end < b->start);
 }
 
 static bool owner_range_is_less(struct rb_node *a, const struct rb_node *b)
 {
-	return compare_owner_range(&rb_entry(a, struct held_lock, by_owner)->lock, b) < 0;
+	return compare_owner_range(&rb_entry(a, struct plock_held, by_owner)->lock, b) < 0;
 }
 
-static struct held_lock *find_held(const struct plock_table *table, const struct plock *range)
+static struct plock_held *find_held(const struct plock_table *table, const struct plock *range)
 {
 	const struct plock_file *file = find_file(table, range->number);
 
 	return file ? rb_entry_safe(rb_find(range, &file->by_owner, compare_owner_range),
-				    struct held_lock, by_owner) : NULL;
+				    struct plock_held, by_owner) : NULL;
 }
 
 const struct plock *plock_table_find_owner_lock(const struct plock_table *table,
 						const struct plock *range)
 {
-	const struct held_lock *held = find_held(table, range);
+	const struct plock_held *held = find_held(table, range);
 
 	return held ? &held->lock : NULL;
 }
@@ -255,7 +255,7 @@ const struct plock *plock_table_find_conflict(const struct plock_table *table,
 static void insert_lock(struct plock_table *table, const struct plock *lock)
 {
 	struct plock_file *file = find_file(table, lock->number);
-	struct held_lock *held = kmalloc(sizeof(*held), GFP_PLOCK);
+	struct plock_held *held = kmalloc(sizeof(*held), GFP_PLOCK);
 
 	if (!file) {
 		file = kzalloc(sizeof(*file), GFP_PLOCK);
@@ -268,7 +268,7 @@ static void insert_lock(struct plock_table *table, const struct plock *lock)
 	plock_table_charge(table, lock->uid, 1);
 }
 
-static void remove_lock(struct plock_table *table, struct held_lock *held)
+static void remove_lock(struct plock_table *table, struct plock_held *held)
 {
 	struct plock_file *file = find_file(table, held->lock.number);
 
@@ -286,7 +286,7 @@ static void remove_lock(struct plock_table *table, struct held_lock *held)
 
 void plock_table_unlock(struct plock_table *table, const struct plock *range)
 {
-	struct held_lock *held;
+	struct plock_held *held;
 	struct plock head, tail;
 
 	while ((held = find_held(table, range))) {
@@ -334,6 +334,6 @@ void plock_table_clear(struct plock_table *table)
 
 	while (!RB_EMPTY_ROOT(&table->files)) {
 		file = rb_entry(table->files.rb_node, struct plock_file, node);
-		remove_lock(table, rb_entry(file->by_owner.rb_node, struct held_lock, by_owner));
+		remove_lock(table, rb_entry(file->by_owner.rb_node, struct plock_held, by_owner));
 	}
 }
