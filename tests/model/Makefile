@@ -91,7 +91,7 @@ $(dlm_module): flags += -fPIC '-Dinit_net=(*module_net)'
 $(out)/dlm.so: $(dlm_module)
 $(out)/dlm.so: wrapped := plocks_init vcs_listener_send vcs_register_listener \
 	vcs_unregister_listener
-$(out)/guestd.so: $(call objects,tools/vcs-guestd/main.c tools/lib/text.c)
+$(out)/guestd.so: $(call objects,tools/vcs-guestd/main.c tools/lib/sys/text.c)
 $(out)/guestd.so: wrapped := poll read write close clock_gettime time _exit node_init \
 	node_recovery_start node_recovery_finish node_receive
 

@@ -130,7 +130,7 @@ $(unit)/lib/fs_location_test: mocked += disk_open disk_close disk_identity_read 
 	file_replace mkdir poll
 
 # The journals are located from untrusted disk contents, so that code runs with sanitizers.
-sanitized := $(unit)/sanitized/lib/gfs2_layout.o
+sanitized := $(unit)/sanitized/lib/disk/gfs2_layout.o
 $(unit)/lib/gfs2_layout_test: $(sanitized)
 $(unit)/lib/gfs2_layout_test $(unit)/lib/gfs2_layout_test.o $(sanitized): \
 	private extra := -fsanitize=address,undefined -fno-sanitize-recover=all

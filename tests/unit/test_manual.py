@@ -21,7 +21,7 @@ OPTIONS = [
     # Skip the keys "peers" and "disks": the parser matches them only to reject them.
     ('tools/vcsctl/config/conf.c', r'strcmp\(key, "(?!peers"|disks")(\w+)"',
      'Cluster configuration file', 'vcs-cluster.conf.5'),
-    ('tools/lib/fence_conf_parse.c', r'strn?cmp\(key, "(\w+)', 'Fence configuration file',
+    ('tools/lib/fence/conf_parse.c', r'strn?cmp\(key, "(\w+)', 'Fence configuration file',
      'vcs-fence.conf.5'),
     ('*_plugin/*.c', r'\nmodule_param\w*\((\w+)', 'Module parameters', None),
     ('tools/vcs-*d/main.c', r'\{ "(?!help")([\w-]+)", \w+_argument', 'Daemon options', None),

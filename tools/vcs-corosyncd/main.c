@@ -15,9 +15,9 @@
 #include <systemd/sd-daemon.h>
 #include <time.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/daemon.h"
-#include "lib/log.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/daemon.h"
+#include "lib/sys/log.h"
 #include "corosync.h"
 #include "links.h"
 #include "nodelist_file.h"

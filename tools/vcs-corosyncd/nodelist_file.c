@@ -5,7 +5,7 @@
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/file.h"
+#include "lib/sys/file.h"
 #include "nodelist_file.h"
 
 /* The writer thread's stack is kept small, because it is locked in memory. */

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/dlm_group.h"
-#include "lib/file.h"
+#include "lib/cluster/dlm_group.h"
+#include "lib/sys/file.h"
 #include "filesystems.h"
 
 #define GFS2_DIR	"/sys/fs/gfs2/%s:%s"

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
-#include "lib/clock.h"
-#include "lib/device_mapper.h"
-#include "lib/disk_paths.h"
-#include "lib/file.h"
+#include "lib/sys/clock.h"
+#include "lib/disk/device_mapper.h"
+#include "lib/disk/paths.h"
+#include "lib/sys/file.h"
 #include "fs_health.h"
 
 /*

@@ -12,11 +12,11 @@
 #include <sys/wait.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/daemon.h"
-#include "lib/disk_heartbeat.h"
-#include "lib/file.h"
-#include "lib/log.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/daemon.h"
+#include "lib/disk/heartbeat.h"
+#include "lib/sys/file.h"
+#include "lib/sys/log.h"
 #include "heartbeat.h"
 #include "nodelist_check.h"
 

@@ -8,7 +8,7 @@
 #ifndef DLMD_HEARTBEAT_H
 #define DLMD_HEARTBEAT_H
 
-#include "lib/gfs2_disk.h"
+#include "lib/disk/gfs2_disk.h"
 #include "filesystems.h"
 
 /* Start or stop the writers, without waiting for a disk. Call this at least once a second. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Probes all links, because the best one carries the locks. */
-#include "lib/links.h"
-#include "lib/tcp_probe.h"
+#include "lib/cluster/links.h"
+#include "lib/net/tcp_probe.h"
 #include "loss.h"
 
 #define LATE_REPLY_MS	200

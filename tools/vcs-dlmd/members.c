@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <sys/param.h>
 #include <syslog.h>
-#include "lib/dlm_group.h"
-#include "lib/group_members.h"
-#include "lib/log.h"
+#include "lib/cluster/dlm_group.h"
+#include "lib/cluster/group_members.h"
+#include "lib/sys/log.h"
 #include "members.h"
 
 struct group_walk {

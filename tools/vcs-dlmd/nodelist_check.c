@@ -15,8 +15,8 @@
 #include <sys/param.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/bootstrap_record.h"
-#include "lib/state_version.h"
+#include "lib/cluster/bootstrap_record.h"
+#include "lib/cluster/state_version.h"
 #include "kmsg.h"
 #include "nodelist_check.h"
 

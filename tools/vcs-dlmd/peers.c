@@ -7,10 +7,10 @@
 #include <string.h>
 #include <sys/param.h>
 #include <syslog.h>
-#include "lib/clock.h"
-#include "lib/dlm_state.h"
-#include "lib/log.h"
-#include "lib/tcp_probe.h"
+#include "lib/sys/clock.h"
+#include "lib/cluster/dlm_state.h"
+#include "lib/sys/log.h"
+#include "lib/net/tcp_probe.h"
 #include "loss.h"
 #include "peers.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Which node causes a stall, and which nodes to evict. */
 #include <stdio.h>
-#include "lib/quorum.h"
+#include "lib/cluster/quorum.h"
 #include "partition.h"
 #include "verdict.h"
 

@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/file.h"
-#include "lib/log.h"
-#include "lib/record_dirs.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/file.h"
+#include "lib/sys/log.h"
+#include "lib/cluster/record_dirs.h"
 #include "fenced.h"
 
 /* After an error, check again, because installing an agent does not change fence.conf. */

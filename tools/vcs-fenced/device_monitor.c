@@ -18,13 +18,13 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <syslog.h>
-#include "lib/clock.h"
-#include "lib/declared_off.h"
-#include "lib/file.h"
-#include "lib/log.h"
-#include "lib/packet.h"
-#include "lib/fence_distrust.h"
-#include "lib/fence_record.h"
+#include "lib/sys/clock.h"
+#include "lib/cluster/declared_off.h"
+#include "lib/sys/file.h"
+#include "lib/sys/log.h"
+#include "lib/net/packet.h"
+#include "lib/fence/distrust.h"
+#include "lib/fence/record.h"
 #include "fenced.h"
 
 #define TICK_MS		1000

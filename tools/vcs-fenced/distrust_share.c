@@ -26,10 +26,10 @@
 #include <string.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/log.h"
-#include "lib/fence_distrust.h"
-#include "lib/fence_record.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/log.h"
+#include "lib/fence/distrust.h"
+#include "lib/fence/record.h"
 #include "fenced.h"
 
 #define CLEARED_SUFFIX	":cleared"

@@ -4,7 +4,7 @@
 #define FENCED_H
 
 #include <libvcs.h>
-#include "lib/fence_run.h"
+#include "lib/fence/run.h"
 
 struct job;
 

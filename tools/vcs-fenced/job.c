@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Executes one fence request: the fence delay, the attempts, and the power-on afterwards. The
- * devices and levels are run by lib/fence_run.c.
+ * devices and levels are run by lib/fence/run.c.
  *
  * In a fence race the kernel gives one of the two nodes a fence delay. That node first queries the
  * power status, and skips the delay if its peer is already off. The fence action still runs in that
@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
-#include "lib/clock.h"
-#include "lib/log.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/log.h"
 #include "fenced.h"
 
 /* Time reserved for reporting the result to the kernel. */

@@ -16,12 +16,12 @@
 #include <syslog.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
-#include "lib/daemon.h"
-#include "lib/fence_agent.h"
-#include "lib/ini_file.h"
-#include "lib/log.h"
-#include "lib/node_label.h"
-#include "lib/text.h"
+#include "lib/sys/daemon.h"
+#include "lib/fence/agent.h"
+#include "lib/sys/ini_file.h"
+#include "lib/sys/log.h"
+#include "lib/cluster/node_label.h"
+#include "lib/sys/text.h"
 #include "fenced.h"
 
 #define DEFAULT_CONFIG "/etc/vcs/fence.conf"

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
-#include "lib/declared_off.h"
-#include "lib/log.h"
-#include "lib/text.h"
+#include "lib/cluster/declared_off.h"
+#include "lib/sys/log.h"
+#include "lib/sys/text.h"
 #include "fenced.h"
 
 #define RESCAN_MS	1000

@@ -19,9 +19,9 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/file.h"
-#include "lib/fs_claim.h"
-#include "lib/gfs2_disk.h"
+#include "lib/sys/file.h"
+#include "lib/disk/fs_claim.h"
+#include "lib/disk/gfs2_disk.h"
 #include "programs.h"
 
 #define REAL_PROGRAM	"/usr/sbin/%s.distrib"

@@ -9,7 +9,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/clock.h"
+#include "lib/sys/clock.h"
 #include "guestd.h"
 #include "virt.h"
 

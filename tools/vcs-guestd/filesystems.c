@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "lib/file.h"
-#include "lib/gfs2_mounts.h"
+#include "lib/sys/file.h"
+#include "lib/disk/gfs2_mounts.h"
 #include "storage.h"
 #include "virt.h"
 

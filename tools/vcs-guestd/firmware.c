@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/file.h"
+#include "lib/sys/file.h"
 #include "domain_xml.h"
 #include "virt.h"
 

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/guestd_client.h"
-#include "lib/json.h"
-#include "lib/node_label.h"
+#include "lib/sys/clock.h"
+#include "lib/cluster/guestd_client.h"
+#include "lib/sys/json.h"
+#include "lib/cluster/node_label.h"
 #include "domain_xml.h"
 #include "guestd.h"
 

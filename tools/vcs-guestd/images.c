@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/log.h"
+#include "lib/sys/log.h"
 #include "domain_xml.h"
 #include "virt.h"
 

@@ -10,8 +10,8 @@
 #include <string.h>
 #include <sys/param.h>
 #include <syslog.h>
-#include "lib/guestd_client.h"
-#include "lib/log.h"
+#include "lib/cluster/guestd_client.h"
+#include "lib/sys/log.h"
 #include "domain_xml.h"
 #include "guestd.h"
 #include "upgrade.h"

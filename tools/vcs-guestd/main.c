@@ -15,11 +15,11 @@
 #include <syslog.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/guestd_client.h"
-#include "lib/log.h"
-#include "lib/text.h"
-#include "lib/daemon.h"
+#include "lib/sys/clock.h"
+#include "lib/cluster/guestd_client.h"
+#include "lib/sys/log.h"
+#include "lib/sys/text.h"
+#include "lib/sys/daemon.h"
 #include "guestd.h"
 #include "message.h"
 

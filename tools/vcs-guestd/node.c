@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "lib/guestd_client.h"
+#include "lib/cluster/guestd_client.h"
 #include "message.h"
 #include "node.h"
 

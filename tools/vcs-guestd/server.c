@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/guestd_client.h"
-#include "lib/json.h"
-#include "lib/log.h"
+#include "lib/cluster/guestd_client.h"
+#include "lib/sys/json.h"
+#include "lib/sys/log.h"
 #include "guestd.h"
 #include "virt.h"
 

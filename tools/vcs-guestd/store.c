@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/file.h"
+#include "lib/sys/file.h"
 #include "storage.h"
 #include "upgrade.h"
 #include "virt.h"

@@ -7,7 +7,7 @@
 #include <libvirt/virterror.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include "lib/text.h"
+#include "lib/sys/text.h"
 #include "guest_list.h"
 
 /* Formats a message into @error. Always returns false, for use in "return set_error(...)". */

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <syslog.h>
-#include "lib/links.h"
-#include "lib/log.h"
+#include "lib/cluster/links.h"
+#include "lib/sys/log.h"
 #include "guestd.h"
 
 /* The members of the group. Only the main thread accesses this array. */

@@ -20,10 +20,10 @@
 #include <sys/sysmacros.h>
 #include <syslog.h>
 #include <systemd/sd-daemon.h>
-#include "lib/clock.h"
-#include "lib/daemon.h"
-#include "lib/log.h"
-#include "lib/reserve_device.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/daemon.h"
+#include "lib/sys/log.h"
+#include "lib/fence/reserve_device.h"
 #include "multipath.h"
 #include "setup_check.h"
 #include "unfence.h"

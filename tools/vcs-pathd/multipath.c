@@ -16,9 +16,9 @@
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/log.h"
-#include "lib/multipathd.h"
-#include "lib/record_dirs.h"
+#include "lib/sys/log.h"
+#include "lib/disk/multipathd.h"
+#include "lib/cluster/record_dirs.h"
 #include "multipath.h"
 
 #define HELD_DIR	RUN_DIR "/held-paths"

@@ -3,7 +3,7 @@
 #ifndef PATHD_MULTIPATH_H
 #define PATHD_MULTIPATH_H
 
-#include "lib/disk_paths.h"
+#include "lib/disk/paths.h"
 
 /* Returns NULL, or an error message if a multipathd setting for @map prevents safe fencing. */
 const char *multipath_check_settings(const char *map);

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/file.h"
-#include "lib/scsi_pr.h"
+#include "lib/sys/file.h"
+#include "lib/disk/scsi_pr.h"
 #include "multipath.h"
 #include "setup_check.h"
 #include "transport.h"

@@ -3,7 +3,7 @@
 #ifndef PATHD_SETUP_CHECK_H
 #define PATHD_SETUP_CHECK_H
 
-#include "lib/disk_paths.h"
+#include "lib/disk/paths.h"
 
 /* Returns why @disk must not be unfenced, or NULL. The text is valid until the next call. */
 const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct path_list *paths,

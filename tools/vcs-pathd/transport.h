@@ -4,7 +4,7 @@
 #define PATHD_TRANSPORT_H
 
 #include <stdint.h>
-#include "lib/disk_paths.h"
+#include "lib/disk/paths.h"
 
 /* The keys registered on a disk. A key is listed once for each registration. */
 struct key_list {

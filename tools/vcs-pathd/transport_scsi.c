@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-#include "lib/scsi_pr.h"
+#include "lib/disk/scsi_pr.h"
 #include "transport.h"
 
 /* The reply to REPORT CAPABILITIES, SPC-4 6.15.4. */

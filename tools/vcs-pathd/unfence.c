@@ -19,7 +19,7 @@
 #include <sys/ioctl.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "lib/clock.h"
+#include "lib/sys/clock.h"
 #include "nodes.h"
 #include "transport.h"
 #include "unfence.h"

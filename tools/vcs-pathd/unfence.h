@@ -3,7 +3,7 @@
 #ifndef PATHD_UNFENCE_H
 #define PATHD_UNFENCE_H
 
-#include "lib/disk_paths.h"
+#include "lib/disk/paths.h"
 
 enum unfence_result {
 	UNFENCE_DONE,

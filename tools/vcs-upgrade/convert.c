@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "lib/bootstrap_record.h"
-#include "lib/siphash.h"
+#include "lib/cluster/bootstrap_record.h"
+#include "lib/sys/siphash.h"
 #include "convert.h"
 
 #define ASSIGN		"[ \t]*[=:][ \t]*"

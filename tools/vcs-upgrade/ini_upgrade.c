@@ -4,7 +4,7 @@
 #include <err.h>
 #include <stdio.h>
 #include <string.h>
-#include "lib/ini_line.h"
+#include "lib/sys/ini_line.h"
 #include "ini_upgrade.h"
 
 static bool has_separately_installed_provider(const char *text)

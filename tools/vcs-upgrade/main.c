@@ -19,9 +19,9 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/file.h"
-#include "lib/record_dirs.h"
-#include "lib/state_version.h"
+#include "lib/sys/file.h"
+#include "lib/cluster/record_dirs.h"
+#include "lib/cluster/state_version.h"
 #include "convert.h"
 #include "ini_upgrade.h"
 

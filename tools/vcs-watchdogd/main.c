@@ -15,11 +15,11 @@
 #include <syslog.h>
 #include <systemd/sd-daemon.h>
 #include <time.h>
-#include "lib/daemon.h"
-#include "lib/log.h"
-#include "lib/reserve_device.h"
-#include "lib/virtual_host.h"
-#include "lib/watchdog_test.h"
+#include "lib/sys/daemon.h"
+#include "lib/sys/log.h"
+#include "lib/fence/reserve_device.h"
+#include "lib/sys/virtual_host.h"
+#include "lib/fence/watchdog_test.h"
 #include "watchdog.h"
 
 #define PING_MS	250

@@ -14,9 +14,9 @@
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/file.h"
-#include "lib/log.h"
-#include "lib/watchdog_test.h"
+#include "lib/sys/file.h"
+#include "lib/sys/log.h"
+#include "lib/fence/watchdog_test.h"
 #include "watchdog.h"
 
 #define WATCHDOGS_MAX	4

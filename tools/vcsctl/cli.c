@@ -10,7 +10,7 @@
 #include <string.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
-#include "lib/text.h"
+#include "lib/sys/text.h"
 #include "vcsctl.h"
 
 #define OPTIONS_MAX 16

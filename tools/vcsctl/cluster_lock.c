@@ -8,7 +8,7 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
-#include "lib/clock.h"
+#include "lib/sys/clock.h"
 #include "cluster_lock.h"
 #include "node_name.h"
 

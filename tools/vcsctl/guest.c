@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/guestd_client.h"
+#include "lib/sys/clock.h"
+#include "lib/cluster/guestd_client.h"
 #include "cluster_lock.h"
 #include "guest.h"
 #include "membership/drain.h"

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "../../cman_plugin/proto/profile.h"
-#include "lib/file.h"
-#include "lib/virtual_host.h"
+#include "lib/sys/file.h"
+#include "lib/sys/virtual_host.h"
 #include "interface.h"
 
 #define NET_DIR		"/sys/class/net"

@@ -12,9 +12,9 @@
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
-#include "lib/file.h"
-#include "lib/patch_level.h"
-#include "lib/record_dirs.h"
+#include "lib/sys/file.h"
+#include "lib/cluster/patch_level.h"
+#include "lib/cluster/record_dirs.h"
 #include "module.h"
 
 #define VERSION_FILE	"/sys/module/vcs/version"

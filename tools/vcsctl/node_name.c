@@ -12,8 +12,8 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <stdlib.h>
-#include "lib/corosync_conf.h"
-#include "lib/text.h"
+#include "lib/cluster/corosync_conf.h"
+#include "lib/sys/text.h"
 #include "nodelist/nodelist.h"
 #include "node_name.h"
 

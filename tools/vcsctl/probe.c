@@ -25,7 +25,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "../../cman_plugin/proto/magic.h"
-#include "lib/clock.h"
+#include "lib/sys/clock.h"
 #include "probe.h"
 
 /* The first bytes of a TCP, UDP or ICMP header. */

@@ -6,7 +6,7 @@
 #include <libvcs.h>
 #include <stdbool.h>
 #include <stddef.h>
-#include "lib/tcp_probe.h"
+#include "lib/net/tcp_probe.h"
 #include "vcsctl/config/conf.h"
 
 #define ICMP_NO_TIME	INT32_MAX
@@ -64,7 +64,7 @@ void tagged_ping_send(const struct sockaddr_storage *from, const struct sockaddr
  *
  *	vcsctl check				vcsctl cluster up --foreground, on the peer
  *	     ---- ping: PING_REQUEST ---------->
- *	     <--- TCP SYN ----------------------	see lib/tcp_probe.h
+ *	     <--- TCP SYN ----------------------	see lib/net/tcp_probe.h
  *	     <--- ping: PING_SYN_SENT ----------
  *
  * These packets can be forged, so the result is informational only.

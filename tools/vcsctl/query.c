@@ -2,7 +2,7 @@
 /* Cluster state queries that several commands share, and selection of the default cluster. */
 #include <stdlib.h>
 #include <string.h>
-#include "lib/quorum.h"
+#include "lib/cluster/quorum.h"
 #include "vcsctl.h"
 
 bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name)

@@ -23,8 +23,8 @@
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/subreaper.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/subreaper.h"
 #include "cluster_lock.h"
 #include "node_name.h"
 

@@ -11,8 +11,8 @@
 #include <getopt.h>
 #include <stdio.h>
 #include <string.h>
-#include "lib/json.h"
-#include "lib/table.h"
+#include "lib/sys/json.h"
+#include "lib/sys/table.h"
 
 /* Exit codes, as documented in vcsctl(8). */
 enum vcsctl_exit {

@@ -9,7 +9,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include "lib/clock.h"
+#include "lib/sys/clock.h"
 #include "status/status.h"
 #include "node_name.h"
 

@@ -19,8 +19,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "lib/log.h"
-#include "lib/daemon.h"
+#include "lib/sys/log.h"
+#include "lib/sys/daemon.h"
 #include "process.h"
 
 struct datagram {

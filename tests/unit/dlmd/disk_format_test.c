@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests the versions of the disk heartbeats, with the block of 1.0.0-rc1. */
 #include <endian.h>
-#include "lib/disk_heartbeat.h"
+#include "lib/disk/heartbeat.h"
 #include "fixture.h"
 
 static struct {

@@ -4,7 +4,7 @@
  * like O_DIRECT, it rejects a request whose offset, length or buffer is not aligned.
  */
 #include <string.h>
-#include "lib/disk_heartbeat.h"
+#include "lib/disk/heartbeat.h"
 #include "vcs-dlmd/heartbeat.h"
 #include "test.h"
 

@@ -7,7 +7,7 @@
 #include <libvcs.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include "lib/bootstrap_record.h"
+#include "lib/cluster/bootstrap_record.h"
 #include "vcs-dlmd/kmsg.h"
 #include "vcs-dlmd/nodelist_check.h"
 #include "fake_kernel.h"

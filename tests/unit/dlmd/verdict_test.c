@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests the conclusions from the reports of all nodes (safety.rst, D2). */
 #include <string.h>
-#include "lib/dlm_state.h"
+#include "lib/cluster/dlm_state.h"
 #include "vcs-dlmd/verdict.h"
 #include "test.h"
 

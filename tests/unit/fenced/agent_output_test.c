@@ -4,7 +4,7 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "lib/fence_agent.h"
+#include "lib/fence/agent.h"
 #include "test.h"
 
 #define SECRET	"p&ss 'w\"rd%"

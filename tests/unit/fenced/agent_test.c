@@ -14,7 +14,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "lib/clock.h"
+#include "lib/sys/clock.h"
 #include "vcs-fenced/fenced.h"
 #include "test.h"
 

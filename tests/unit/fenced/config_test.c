@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/fence_conf.h"
+#include "lib/fence/conf.h"
 #include "test.h"
 
 static struct config *parse_conf_text(const char *text, char *error)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests when a distrusted fence device becomes trusted again (safety.rst, S10). */
-#include "lib/record_dirs.h"
+#include "lib/cluster/record_dirs.h"
 
 static const char *const test_dirs[NR_RECORD_DIRS] = { "run", "var" };
 
 #define record_dirs test_dirs
-#include "lib/fence_distrust.c"
+#include "lib/fence/distrust.c"
 #include "test.h"
 
 static const struct device device = { .agent = "/bin/true", .plug = "3" };

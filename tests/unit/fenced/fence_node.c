@@ -2,7 +2,7 @@
 /* fence_node FILE NODEID: executes a fence request as vcs-fenced does, but without a kernel. */
 #include <err.h>
 #include <stdlib.h>
-#include "lib/log.h"
+#include "lib/sys/log.h"
 #include "vcs-fenced/fenced.h"
 
 static struct loop *loop;

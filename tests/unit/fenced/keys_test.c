@@ -4,10 +4,10 @@
 #define scsi_pr_out	disk_pr_out
 #define scsi_pr_open	disk_open
 #define path_init_from_sysfs	disk_init_path
-#include "lib/fence_keys.c"
+#include "lib/fence/keys.c"
 #include <errno.h>
 #include <fcntl.h>
-#include "lib/fence_device.h"
+#include "lib/fence/device.h"
 #include "test.h"
 
 enum { OWN = 0xa1, OTHER, VICTIM, UNKNOWN, WRITE_EXCLUSIVE = 1 };

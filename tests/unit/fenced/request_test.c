@@ -10,8 +10,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/daemon.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/daemon.h"
 #include "vcs-fenced/fenced.h"
 #include "fake_kernel.h"
 #include "test.h"

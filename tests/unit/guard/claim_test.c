@@ -18,9 +18,9 @@ int guard_main(int argc, char **argv);
 #include "vcs-gfs2-guard/main.c"
 #undef main
 
-#include "lib/group_members.h"
-#include "lib/node_label.h"
-#include "lib/reserved_disks.h"
+#include "lib/cluster/group_members.h"
+#include "lib/cluster/node_label.h"
+#include "lib/disk/reserved_disks.h"
 #include "test.h"
 
 #define LOCAL		2

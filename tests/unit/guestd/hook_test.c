@@ -9,8 +9,8 @@
 #include <sys/epoll.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/guestd_client.h"
-#include "lib/node_label.h"
+#include "lib/cluster/guestd_client.h"
+#include "lib/cluster/node_label.h"
 #include "vcs-guestd/guestd.h"
 #include "vcs-guestd/node.h"
 #include "vcs-guestd/guest_list.h"

@@ -3,11 +3,11 @@
  * Tests the bootstrap record, which lists a cluster's previous members: which nodelists conflict
  * with it, and that a failed write leaves it intact.
  */
-#include "lib/bootstrap_record.h"
+#include "lib/cluster/bootstrap_record.h"
 
 #undef BOOTSTRAP_RECORD_DIR
 #define BOOTSTRAP_RECORD_DIR	"state"
-#include "lib/bootstrap_record.c"
+#include "lib/cluster/bootstrap_record.c"
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include "lib/record_dirs.h"
+#include "lib/cluster/record_dirs.h"
 
 static const char *const test_dirs[NR_RECORD_DIRS] = { "run", "var" };
 
 #define record_dirs test_dirs
-#include "lib/declared_off.c"
+#include "lib/cluster/declared_off.c"
 #include "test.h"
 
 static void hold_ends_when_its_process_is_killed(void **state)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests how several nodes share the block of the disk heartbeats. */
 #include <string.h>
-#include "lib/disk_heartbeat.h"
+#include "lib/disk/heartbeat.h"
 #include "test.h"
 
 static struct heartbeat_block before, after;

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "lib/disk_identity.h"
-#include "lib/gfs2_disk.h"
+#include "lib/disk/identity.h"
+#include "lib/disk/gfs2_disk.h"
 #include "test.h"
 
 /* A simulated sysfs. The minor number of a device stands for the UUID in its LVM label. */

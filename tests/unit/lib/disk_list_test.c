@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/reserved_disks.h"
+#include "lib/disk/reserved_disks.h"
 #include "test.h"
 
 /*

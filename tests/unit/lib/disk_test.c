@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
-#include "lib/gfs2_disk.h"
+#include "lib/disk/gfs2_disk.h"
 #include "test.h"
 
 #define BLOCKS	4

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests the location record (safety.rst, D7), with two nodes and two disks in memory. */
-#include "lib/fs_location.c"
+#include "lib/disk/fs_location.c"
 #include "test.h"
 
 enum { ORIGINAL, COPY };

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <zlib.h>
-#include "lib/gfs2_layout.h"
+#include "lib/disk/gfs2_layout.h"
 #include "test.h"
 
 #define SIZE		4096u

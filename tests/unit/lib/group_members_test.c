@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests that group_members_walk() reports all members except those that have departed. */
-#include "lib/group_members.h"
+#include "lib/cluster/group_members.h"
 #include "fake_kernel.h"
 #include "test.h"
 

@@ -7,7 +7,7 @@
 #include <sys/un.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "lib/log.h"
+#include "lib/sys/log.h"
 #include "test.h"
 
 static char dir[32];

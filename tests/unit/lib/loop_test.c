@@ -4,8 +4,8 @@
  * delay.
  */
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/loop.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/loop.h"
 #include "test.h"
 
 #define DELAY_MS	20

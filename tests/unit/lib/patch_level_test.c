@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests which versions of dlm.ko and gfs2.ko count as fixed (safety.rst, D5). */
-#include "lib/patch_level.h"
+#include "lib/cluster/patch_level.h"
 #include "test.h"
 
 static void level_4_or_later_has_the_fixes(void **state)

@@ -2,8 +2,8 @@
 /* Tests the sanitizing of untrusted text, number parsing and the translation of kernel errors. */
 #include <netlink/msg.h>
 #include <string.h>
-#include "lib/json.h"
-#include "lib/text.h"
+#include "lib/sys/json.h"
+#include "lib/sys/text.h"
 #include "libvcs/message.h"
 #include "vcsctl/vcsctl.h"
 #include "test.h"

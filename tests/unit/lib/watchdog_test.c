@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
-#include "lib/daemon.h"
+#include "lib/sys/daemon.h"
 #include "test.h"
 
 #define INTERVAL_MS	1000

@@ -2,7 +2,7 @@
 /* Tests that an upgraded file gives the values that VCS 1.0.0-rc1 read. */
 #include <stdlib.h>
 #include <string.h>
-#include "lib/ini_file.h"
+#include "lib/sys/ini_file.h"
 #include "vcs-upgrade/ini_upgrade.h"
 #include "test.h"
 

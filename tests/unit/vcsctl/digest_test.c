@@ -2,8 +2,8 @@
 /* Tests the configuration digests that "vcsctl check" compares between nodes. */
 #include <stdlib.h>
 #include <unistd.h>
-#include "lib/file.h"
-#include "lib/siphash.h"
+#include "lib/sys/file.h"
+#include "lib/sys/siphash.h"
 #include "vcsctl/check/digest.h"
 #include "test.h"
 

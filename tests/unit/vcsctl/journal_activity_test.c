@@ -13,9 +13,9 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "lib/disk_heartbeat.h"
-#include "lib/dlm_state.h"
-#include "lib/gfs2_layout.h"
+#include "lib/disk/heartbeat.h"
+#include "lib/cluster/dlm_state.h"
+#include "lib/disk/gfs2_layout.h"
 #include "vcsctl/fence/journal_activity.h"
 #include "test.h"
 

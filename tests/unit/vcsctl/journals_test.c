@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "lib/gfs2_disk.h"
+#include "lib/disk/gfs2_disk.h"
 #include "vcsctl/nodelist/journals.h"
 #include "vcsctl/vcsctl.h"
 #include "test.h"

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include "lib/bootstrap_record.h"
+#include "lib/cluster/bootstrap_record.h"
 #include "fake_kernel.h"
 #include "world.h"
 

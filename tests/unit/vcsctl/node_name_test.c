@@ -3,8 +3,8 @@
  * Tests reading node names from corosync.conf, and inserting them into kernel and daemon messages.
  */
 #include <errno.h>
-#include "lib/text.h"
-#include "lib/corosync_conf.h"
+#include "lib/sys/text.h"
+#include "lib/cluster/corosync_conf.h"
 #include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "test.h"

@@ -12,8 +12,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/fence_agent.h"
-#include "lib/file.h"
+#include "lib/fence/agent.h"
+#include "lib/sys/file.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/fence/journal_activity.h"
 #include "vcsctl/fence/override.h"

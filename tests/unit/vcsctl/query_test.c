@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/file.h"
+#include "lib/sys/file.h"
 #include "world.h"
 
 static void status_shows_wait_cause_and_duration(void **state)

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "../../../include/vcs_disk_list.h"
-#include "lib/file.h"
+#include "lib/sys/file.h"
 #include "vcsctl/config/edit.h"
 #include "vcsctl/nodelist/disk_record.h"
 #include "vcsctl/nodelist/store.h"

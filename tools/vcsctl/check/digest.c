@@ -11,9 +11,9 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include "../../../include/vcs_disk_list.h"
-#include "lib/fence_conf.h"
-#include "lib/file.h"
-#include "lib/siphash.h"
+#include "lib/fence/conf.h"
+#include "lib/sys/file.h"
+#include "lib/sys/siphash.h"
 #include "vcsctl/disks/local.h"
 #include "digest.h"
 

@@ -3,7 +3,7 @@
 #ifndef VCSCTL_DIGEST_H
 #define VCSCTL_DIGEST_H
 
-#include "lib/tcp_probe.h"
+#include "lib/net/tcp_probe.h"
 #include "vcsctl/config/conf.h"
 
 /* The parts of the configuration that each have a digest. The values are used on the wire. */

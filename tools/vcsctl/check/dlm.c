@@ -11,7 +11,7 @@
 #include <netdb.h>
 #include <stdlib.h>
 #include <unistd.h>
-#include "lib/file.h"
+#include "lib/sys/file.h"
 #include "vcsctl/probe.h"
 #include "vcsctl/status/status.h"
 #include "check.h"

@@ -17,10 +17,10 @@
 #include <poll.h>
 #include <pthread.h>
 #include <unistd.h>
-#include "lib/dlm_group.h"
-#include "lib/dlm_state.h"
-#include "lib/clock.h"
-#include "lib/text.h"
+#include "lib/cluster/dlm_group.h"
+#include "lib/cluster/dlm_state.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/text.h"
 #include "vcsctl/probe.h"
 #include "exchange.h"
 

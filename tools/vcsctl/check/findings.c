@@ -2,7 +2,7 @@
 /* vcsctl check: output of the check results, and formatting of node names. */
 #include <stdarg.h>
 #include "../../../include/vcs_join_rules.h"
-#include "lib/text.h"
+#include "lib/sys/text.h"
 #include "vcsctl/node_name.h"
 #include "check.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl check: the guests that vcs-guestd manages, and their hosts. */
 #include <errno.h>
-#include "lib/guestd_client.h"
+#include "lib/cluster/guestd_client.h"
 #include "vcsctl/guest.h"
 #include "check.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/corosync_conf.h"
+#include "lib/cluster/corosync_conf.h"
 #include "vcsctl/interface.h"
 #include "vcsctl/probe.h"
 #include "vcsctl/status/status.h"

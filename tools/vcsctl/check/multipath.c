@@ -9,10 +9,10 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include "lib/device_mapper.h"
-#include "lib/disk_paths.h"
-#include "lib/file.h"
-#include "lib/text.h"
+#include "lib/disk/device_mapper.h"
+#include "lib/disk/paths.h"
+#include "lib/sys/file.h"
+#include "lib/sys/text.h"
 #include "check.h"
 
 /* multipathd implements each form of no_path_retry with the table's feature queue_if_no_path. */

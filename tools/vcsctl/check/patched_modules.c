@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <sys/utsname.h>
 #include <unistd.h>
-#include "lib/patch_level.h"
+#include "lib/cluster/patch_level.h"
 #include "vcsctl/module.h"
 #include "check.h"
 

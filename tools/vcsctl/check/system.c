@@ -10,7 +10,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 #include "../../../include/vcs_version.h"
-#include "lib/file.h"
+#include "lib/sys/file.h"
 #include "vcsctl/module.h"
 #include "check.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Parsing a node's address, and finding the cause if it is not one. */
 #include <string.h>
-#include "lib/text.h"
+#include "lib/sys/text.h"
 #include "address.h"
 
 #define INVALID "is not a valid IP address; "

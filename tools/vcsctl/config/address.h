@@ -3,7 +3,7 @@
 #ifndef VCSCTL_ADDRESS_H
 #define VCSCTL_ADDRESS_H
 
-#include "lib/links.h"
+#include "lib/cluster/links.h"
 
 /*
  * Parses ADDRESS, [ADDRESS], or ADDRESS/PREFIX as "ip address" prints it. Returns NULL, or the end

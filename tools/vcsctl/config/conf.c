@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "../../../include/vcs_join_rules.h"
-#include "lib/fence_agent.h"
-#include "lib/fence_conf.h"
-#include "lib/text.h"
+#include "lib/fence/agent.h"
+#include "lib/fence/conf.h"
+#include "lib/sys/text.h"
 #include "vcsctl/vcsctl.h"
 #include "address.h"
 #include "conf.h"

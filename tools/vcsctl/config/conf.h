@@ -7,9 +7,9 @@
 #define VCSCTL_CONF_H
 
 #include <netinet/in.h>
-#include "lib/ini_file.h"
-#include "lib/links.h"
-#include "lib/node_label.h"
+#include "lib/sys/ini_file.h"
+#include "lib/cluster/links.h"
+#include "lib/cluster/node_label.h"
 #include "vcsctl/vcsctl.h"
 
 #define CONF_DIR	"/etc/vcs"

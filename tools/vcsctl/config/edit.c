@@ -8,9 +8,9 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/fence_conf.h"
-#include "lib/file.h"
-#include "lib/text.h"
+#include "lib/fence/conf.h"
+#include "lib/sys/file.h"
+#include "lib/sys/text.h"
 #include "vcsctl/vcsctl.h"
 #include "edit.h"
 

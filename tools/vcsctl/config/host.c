@@ -17,8 +17,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "../../../include/vcs_join_rules.h"
-#include "lib/file.h"
-#include "lib/record_dirs.h"
+#include "lib/sys/file.h"
+#include "lib/cluster/record_dirs.h"
 #include "vcsctl/vcsctl.h"
 #include "address.h"
 #include "conf.h"

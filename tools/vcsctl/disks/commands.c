@@ -18,7 +18,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include "../../../include/vcs_disk_list.h"
-#include "lib/disk_paths.h"
+#include "lib/disk/paths.h"
 #include "vcsctl/check/exchange.h"
 #include "vcsctl/nodelist/disk_record.h"
 #include "vcsctl/nodelist/nodelist.h"

@@ -6,8 +6,8 @@
 #include <stdatomic.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/fs_claim.h"
-#include "lib/fs_location.h"
+#include "lib/disk/fs_claim.h"
+#include "lib/disk/fs_location.h"
 #include "../vcsctl.h"
 
 #define POLL_MS	20

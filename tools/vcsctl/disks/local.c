@@ -12,9 +12,9 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 #include "../../../include/vcs_disk_list.h"
-#include "lib/disk_paths.h"
-#include "lib/file.h"
-#include "lib/reserve_device.h"
+#include "lib/disk/paths.h"
+#include "lib/sys/file.h"
+#include "lib/fence/reserve_device.h"
 #include "local.h"
 
 static bool device_is_held_exclusively(const char *name)

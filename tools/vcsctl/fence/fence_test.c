@@ -18,9 +18,9 @@
 #include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/fence_distrust.h"
-#include "lib/fence_run.h"
+#include "lib/sys/clock.h"
+#include "lib/fence/distrust.h"
+#include "lib/fence/run.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"

@@ -4,7 +4,7 @@
 #define VCSCTL_FENCE_TEST_H
 
 #include <time.h>
-#include "lib/fence_agent.h"
+#include "lib/fence/agent.h"
 #include "vcsctl/vcsctl.h"
 
 /*

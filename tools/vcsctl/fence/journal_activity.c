@@ -19,12 +19,12 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "lib/disk_heartbeat.h"
-#include "lib/dlm_group.h"
-#include "lib/dlm_state.h"
-#include "lib/file.h"
-#include "lib/gfs2_layout.h"
-#include "lib/gfs2_mounts.h"
+#include "lib/disk/heartbeat.h"
+#include "lib/cluster/dlm_group.h"
+#include "lib/cluster/dlm_state.h"
+#include "lib/sys/file.h"
+#include "lib/disk/gfs2_layout.h"
+#include "lib/disk/gfs2_mounts.h"
 #include "vcsctl/vcsctl.h"
 #include "journal_activity.h"
 

@@ -22,9 +22,9 @@
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
-#include "lib/declared_off.h"
-#include "lib/fence_run.h"
-#include "lib/packet.h"
+#include "lib/cluster/declared_off.h"
+#include "lib/fence/run.h"
+#include "lib/net/packet.h"
 #include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/probe.h"

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/watchdog_test.h"
+#include "lib/sys/clock.h"
+#include "lib/fence/watchdog_test.h"
 #include "vcsctl/node_name.h"
 #include "vcsctl/probe.h"
 #include "fence.h"

@@ -14,7 +14,7 @@
 #include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "lib/fence_distrust.h"
+#include "lib/fence/distrust.h"
 #include "vcsctl/node_name.h"
 #include "test_common.h"
 

@@ -3,7 +3,7 @@
 #ifndef VCSCTL_FENCE_TEST_COMMON_H
 #define VCSCTL_FENCE_TEST_COMMON_H
 
-#include "lib/fence_record.h"
+#include "lib/fence/record.h"
 #include "vcsctl/config/conf.h"
 
 #define REMOTE_UNKNOWN		255	/* ssh failed, so the remote exit status is unknown */

@@ -14,13 +14,13 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/dlm_group.h"
-#include "lib/fence_distrust.h"
-#include "lib/fence_record.h"
-#include "lib/file.h"
-#include "lib/gfs2_mounts.h"
-#include "lib/guestd_client.h"
-#include "lib/text.h"
+#include "lib/cluster/dlm_group.h"
+#include "lib/fence/distrust.h"
+#include "lib/fence/record.h"
+#include "lib/sys/file.h"
+#include "lib/disk/gfs2_mounts.h"
+#include "lib/cluster/guestd_client.h"
+#include "lib/sys/text.h"
 #include "drain.h"
 
 struct held_mount {

@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/fence_run.h"
-#include "lib/file.h"
-#include "lib/state_version.h"
-#include "lib/virtual_host.h"
+#include "lib/fence/run.h"
+#include "lib/sys/file.h"
+#include "lib/cluster/state_version.h"
+#include "lib/sys/virtual_host.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/fence/override.h"
 #include "vcsctl/nodelist/store.h"

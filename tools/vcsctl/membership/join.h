@@ -3,7 +3,7 @@
 #ifndef VCSCTL_JOIN_H
 #define VCSCTL_JOIN_H
 
-#include "lib/bootstrap_record.h"
+#include "lib/cluster/bootstrap_record.h"
 #include "vcsctl/config/conf.h"
 
 #define JOIN_TIMEOUT_S	90

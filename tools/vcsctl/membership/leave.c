@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/fence_distrust.h"
-#include "lib/fence_record.h"
+#include "lib/fence/distrust.h"
+#include "lib/fence/record.h"
 #include "vcsctl/vcsctl.h"
 
 #define LEAVE_TIMEOUT_S	30

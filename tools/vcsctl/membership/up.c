@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
-#include "lib/daemon.h"
-#include "lib/record_dirs.h"
-#include "lib/state_version.h"
+#include "lib/sys/daemon.h"
+#include "lib/cluster/record_dirs.h"
+#include "lib/cluster/state_version.h"
 #include "vcsctl/check/exchange.h"
 #include "vcsctl/config/join_check.h"
 #include "vcsctl/nodelist/store.h"

@@ -2,8 +2,8 @@
 /* vcsctl node add, node remove, node set and key rotate: reconfigure a running cluster. */
 #include <string.h>
 #include <unistd.h>
-#include "lib/fence_conf.h"
-#include "lib/group_members.h"
+#include "lib/fence/conf.h"
+#include "lib/cluster/group_members.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/fence/override.h"
 #include "vcsctl/node_name.h"

@@ -19,10 +19,10 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "lib/file.h"
-#include "lib/gfs2_layout.h"
-#include "lib/gfs2_mounts.h"
-#include "lib/text.h"
+#include "lib/sys/file.h"
+#include "lib/disk/gfs2_layout.h"
+#include "lib/disk/gfs2_mounts.h"
+#include "lib/sys/text.h"
 #include "vcsctl/vcsctl.h"
 #include "journals.h"
 

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/clock.h"
-#include "lib/text.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/text.h"
 #include "vcsctl/config/address.h"
 #include "vcsctl/config/edit.h"
 #include "vcsctl/membership/join.h"

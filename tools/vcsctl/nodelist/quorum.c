@@ -10,7 +10,7 @@
  */
 #include <poll.h>
 #include <string.h>
-#include "lib/clock.h"
+#include "lib/sys/clock.h"
 #include "vcsctl/fence/override.h"
 #include "vcsctl/node_name.h"
 #include "nodelist.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include "lib/file.h"
+#include "lib/sys/file.h"
 #include "vcsctl/config/edit.h"
 #include "disk_record.h"
 #include "store.h"

@@ -6,12 +6,12 @@
 #include <glob.h>
 #include <stdio.h>
 #include <unistd.h>
-#include "lib/dlm_group.h"
-#include "lib/dlm_state.h"
-#include "lib/file.h"
-#include "lib/gfs2_mounts.h"
-#include "lib/patch_level.h"
-#include "lib/text.h"
+#include "lib/cluster/dlm_group.h"
+#include "lib/cluster/dlm_state.h"
+#include "lib/sys/file.h"
+#include "lib/disk/gfs2_mounts.h"
+#include "lib/cluster/patch_level.h"
+#include "lib/sys/text.h"
 #include "status.h"
 
 struct mount_search {

@@ -10,9 +10,9 @@
 #include <sys/sysmacros.h>
 #include <time.h>
 #include <unistd.h>
-#include "lib/dlm_group.h"
-#include "lib/file.h"
-#include "lib/text.h"
+#include "lib/cluster/dlm_group.h"
+#include "lib/sys/file.h"
+#include "lib/sys/text.h"
 #include "vcsctl/node_name.h"
 #include "status.h"
 

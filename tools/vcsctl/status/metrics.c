@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include "../../../include/vcs_join_rules.h"
 #include "../../../include/vcs_version.h"
-#include "lib/fence_conf.h"
+#include "lib/fence/conf.h"
 #include "status.h"
 
 #define DLM_LINKS	0

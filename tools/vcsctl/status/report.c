@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/fence_agent.h"
-#include "lib/fence_conf.h"
-#include "lib/text.h"
+#include "lib/fence/agent.h"
+#include "lib/fence/conf.h"
+#include "lib/sys/text.h"
 #include "vcsctl/config/conf.h"
 #include "report.h"
 

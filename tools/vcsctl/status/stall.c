@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include "lib/dlm_group.h"
+#include "lib/cluster/dlm_group.h"
 #include "vcsctl/node_name.h"
 #include "status.h"
 

@@ -12,10 +12,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "../../../include/vcs_join_rules.h"
-#include "lib/fence_conf.h"
-#include "lib/file.h"
-#include "lib/guestd_client.h"
-#include "lib/text.h"
+#include "lib/fence/conf.h"
+#include "lib/sys/file.h"
+#include "lib/cluster/guestd_client.h"
+#include "lib/sys/text.h"
 #include "vcsctl/guest.h"
 #include "vcsctl/module.h"
 #include "vcsctl/node_name.h"

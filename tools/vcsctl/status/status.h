@@ -3,7 +3,7 @@
 #ifndef VCSCTL_STATUS_H
 #define VCSCTL_STATUS_H
 
-#include "lib/tcp_probe.h"
+#include "lib/net/tcp_probe.h"
 #include "vcsctl/config/conf.h"
 
 #define QUORUM_REMEDY \

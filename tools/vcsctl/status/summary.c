@@ -8,7 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <time.h>
-#include "lib/patch_level.h"
+#include "lib/cluster/patch_level.h"
 #include "vcsctl/node_name.h"
 #include "summary.h"
 
