@@ -4,6 +4,7 @@
 import collections
 import fnmatch
 import hashlib
+import os
 import re
 import sys
 import warnings
@@ -147,6 +148,9 @@ def test_python_has_no_warnings(tree=TOP):
     assert_no_findings(f'{item.filename}:{item.lineno}: {item.message}' for item in caught)
 
 
+DECLARATION_WORDS = r'autofree|autoclose|auto_release\(\w+\)|constexpr|'
+
+
 def checkpatch_exceptions(tree, name):
     rows = re.findall(r'^([^#\s]+)\s+(\S+)', read(TOP, 'tests/style/checkpatch.ignore'),
                       re.MULTILINE)
@@ -154,9 +158,25 @@ def checkpatch_exceptions(tree, name):
                     glob == 'USERSPACE' and is_userspace(tree, name))
 
 
+def checkpatch_for_c23():
+    """Return a copy of checkpatch that knows the words with which a declaration may begin."""
+    scripts, directory = kernel_source() / 'scripts', support.BUILD / 'checkpatch'
+    directory.mkdir(parents=True, exist_ok=True)
+    text, count = re.subn(r'^our \$Storage\s*= qr\{', lambda match: match[0] + DECLARATION_WORDS,
+                          (scripts / 'checkpatch.pl').read_text(), flags=re.MULTILINE)
+    assert count == 1
+    for name, content in {'checkpatch.pl': text, **{
+            name: (scripts / name).read_text()
+            for name in ('spelling.txt', 'const_structs.checkpatch')}}.items():
+        # Another test may be reading the file.
+        (directory / f'{name}.{os.getpid()}').write_text(content)
+        (directory / f'{name}.{os.getpid()}').replace(directory / name)
+    return directory / 'checkpatch.pl'
+
+
 def test_sources_pass_checkpatch(tree=TOP):
     """checkpatch is slow, so files that have passed are remembered in the cache."""
-    checkpatch = kernel_source() / 'scripts/checkpatch.pl'
+    checkpatch = checkpatch_for_c23()
     cache = support.cache_dir() / (
         'checkpatch-' + hashlib.sha256(checkpatch.read_bytes()).hexdigest()[:12])
     cache.touch()
