@@ -28,16 +28,19 @@ ifeq ($(filter clean uninstall,$(MAKECMDGOALS)),)
 if_installed = $(shell $(PKG_CONFIG) --exists $(1) && echo $(1))
 has_corosync := $(call if_installed,libcpg libquorum libcmap libcfg)
 has_libvirt := $(call if_installed,libvirt libxml-2.0)
-packages := libnl-3.0 libnl-genl-3.0 jansson expat libsystemd mount zlib \
-	$(has_corosync) $(has_libvirt)
+packages := libnl-3.0 libnl-genl-3.0 libnl-route-3.0 jansson expat libkmod libsystemd \
+	mount smartcols zlib $(has_corosync) $(has_libvirt)
 cc_major := $(firstword $(subst ., ,$(shell $(CC) -dumpversion)))
 ifneq ($(shell [ 0$(cc_major) -ge 16 ] && echo ok),ok)
 $(error The tools need GCC 16 or later, but "$(CC)" is $(if $(cc_major),version $(cc_major),missing); \
 	install it, and put it first in PATH or set CC)
 endif
-flags := -std=gnu23 -Wall -Wextra -Wmissing-prototypes -Werror -D_GNU_SOURCE -MMD -MP \
-	-I$(out)/include -I$(here) $(shell $(PKG_CONFIG) --cflags $(packages))
-ldlibs := -pthread -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(packages))
+# A flag in CFLAGS overrides the part of -fhardened that it concerns.
+hardened := -fhardened -Wno-hardened
+flags := -std=gnu23 -Wall -Wextra -Wmissing-prototypes -Werror $(hardened) -D_GNU_SOURCE \
+	-MMD -MP -I$(out)/include -I$(here) $(shell $(PKG_CONFIG) --cflags $(packages))
+# The pkg-config file of libnvme requires packages on which libnvme-dev does not depend.
+ldlibs := -pthread -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(packages)) -lnvme
 endif
 
 programs := vcsctl vcs-fenced vcs-dlmd vcs-gfs2-guard vcs-pathd vcs-upgrade vcs-watchdogd \
@@ -53,7 +56,7 @@ libvcs_soname := libvcs.so.6
 # $(call objects_in,DIRECTORY), relative to the top directory.
 objects_in = $(patsubst $(top)/%.c,$(out)/obj/%.o, \
 	$(wildcard $(top)/$(1)/*.c $(top)/$(1)/*/*.c))
-link = $(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) $(link_flags) -o $@ \
+link = $(call run,LD,$(CC) $(CFLAGS) $(hardened) $(LDFLAGS) $(link_flags) -o $@ \
 	$(filter %.o,$^) $(filter %.a,$^) $(ldlibs))
 skip_notice = $(if $(filter install,$(MAKECMDGOALS)),,echo "skipping $(1):" \
 	"the $(2) headers are missing; run scripts/deps $(2) to install them")
@@ -88,7 +91,7 @@ $(out)/lib/libvcs.a $(out)/lib/$(libvcs_soname): $(call objects_in,tools/libvcs)
 $(out)/obj/tools/libvcs/%.o: flags += -fPIC
 
 $(out)/lib/$(libvcs_soname): private link_flags := -shared -Wl,-soname,$(libvcs_soname) \
-	-Wl,-z,defs -Wl,--version-script,$(here)/libvcs/libvcs.map,--no-undefined-version
+	-Wl,-z,defs,-z,now -Wl,--version-script,$(here)/libvcs/libvcs.map,--no-undefined-version
 $(out)/lib/$(libvcs_soname): $(here)/libvcs/libvcs.map
 	@mkdir -p $(@D)
 	$(link)

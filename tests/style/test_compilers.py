@@ -18,7 +18,7 @@ INCLUDES = 'include/uapi include tools tools/libvcs cman_plugin/proto'.split()
 SIMULATOR_INCLUDES = '. tests/model/sim tests/model/sim/kernel include vcs cman_plugin/proto'.split()
 # Warnings that Kbuild disables even with W=1.
 KERNEL_EXEMPTIONS = ['-Wno-unused-parameter', '-Wno-missing-field-initializers']
-LIBRARIES = 'libnl-3.0 libnl-genl-3.0 jansson libsystemd mount cmocka libxml-2.0'.split()
+LIBRARIES = 'libnl-3.0 libnl-genl-3.0 jansson libsystemd mount smartcols cmocka libxml-2.0'.split()
 
 
 def build_with_checks(tree, *command):

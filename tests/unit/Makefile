@@ -123,8 +123,8 @@ $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mount
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 
-$(unit)/lib/disk_list_test: mocked += access fopen realpath open ioctl
-$(unit)/lib/disk_test: mocked += fopen open fdatasync
+$(unit)/lib/disk_list_test: mocked += access fopen __realpath_chk open ioctl
+$(unit)/lib/disk_test: mocked += fopen __open_2 fdatasync
 $(unit)/lib/disk_identity_test: mocked += disk_open disk_close
 $(unit)/lib/fs_location_test: mocked += disk_open disk_close disk_identity_read fopen \
 	file_replace mkdir poll

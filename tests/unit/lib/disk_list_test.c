@@ -38,7 +38,7 @@ int __wrap_access(const char *path, int mode)
 	return faccessat(AT_FDCWD, path + !strncmp(path, "/sys/", 5), mode, 0);
 }
 
-char *__wrap_realpath(const char *path, char *resolved)
+char *__wrap___realpath_chk(const char *path, char *resolved, size_t size)
 {
 	const char *target = canonicalize_file_name(path + !strncmp(path, "/sys/", 5));
 

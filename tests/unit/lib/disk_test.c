@@ -22,7 +22,8 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 	return fmemopen((char *)text, strlen(text), mode);
 }
 
-int __wrap_open(const char *path, int open_flags, ...)
+/* The fortified open() without a mode. */
+int __wrap___open_2(const char *path, int open_flags)
 {
 	int fd = memfd_create("disk", MFD_ALLOW_SEALING);
 
