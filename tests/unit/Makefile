@@ -111,7 +111,7 @@ $(unit)/corosyncd/reload_test: mocked += fsync
 $(unit)/dlmd/admit_test: mocked += access file_read_devno file_read_line file_read_value \
 	loaded_module_has_fixes nodelist_verify_and_save device_uses_only_cluster_disks \
 	fs_claim_find_holder vcs_client_open fs_location_check fs_location_add
-$(unit)/dlmd/fs_health_test: mocked += clock_gettime file_read_line
+$(unit)/dlmd/fs_health_test: mocked += clock_gettime file_read_line file_read_value
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \

@@ -2,9 +2,7 @@
 /* Detects a hung disk from the kernel's state, without I/O to the shared disk. */
 #include <glob.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
 #include "lib/sys/clock.h"
@@ -60,18 +58,16 @@ static bool detect_hung_io(struct io_progress *io, uint64_t completed, bool pend
 	return pending && now - io->pending_since_ms >= HUNG_MS;
 }
 
-/* Return true if @disk is a multipath device without an active path. */
-static bool multipath_has_no_path(const struct disk_state *disk)
+/* Return true if @dir, a disk's directory in sysfs, is a multipath map without an active path. */
+static bool multipath_has_no_path(const char *dir)
 {
 	char state, uuid[sizeof(MAP_UUID_PREFIX)], name[DM_NAME_LEN];
 	struct dm_target status;
 
-	file_read_line(uuid, sizeof(uuid), "/sys/dev/block/%u:%u/dm/uuid", disk->major,
-		       disk->minor);
+	file_read_line(uuid, sizeof(uuid), "%s/dm/uuid", dir);
 	if (strcmp(uuid, MAP_UUID_PREFIX))
 		return false;
-	file_read_line(name, sizeof(name), "/sys/dev/block/%u:%u/dm/name", disk->major,
-		       disk->minor);
+	file_read_line(name, sizeof(name), "%s/dm/name", dir);
 	if (dm_query_target(name, DM_QUERY_STATUS, &status) ||
 	    strcmp(status.spec.target_type, "multipath"))
 		return false;
@@ -83,12 +79,11 @@ static bool multipath_has_no_path(const struct disk_state *disk)
 }
 
 /* A SCSI path is "blocked" during a reconnect, and the in-flight counters omit its queued I/O. */
-static bool scsi_path_is_blocked(const struct disk_state *disk)
+static bool scsi_path_is_blocked(const char *dir)
 {
 	char state[16];
 
-	file_read_line(state, sizeof(state), "/sys/dev/block/%u:%u/device/state", disk->major,
-		       disk->minor);
+	file_read_line(state, sizeof(state), "%s/device/state", dir);
 	return !strcmp(state, "blocked");
 }
 
@@ -107,27 +102,36 @@ static bool nvme_path_is_usable(const char *path)
 	return !*state || strstr(state, "optimized");
 }
 
-/* Return true if @disk is on an NVMe namespace with native multipathing but no usable path. */
-static bool nvme_has_no_path(const struct disk_state *disk)
+/* Return true if @dir is an NVMe namespace with native multipathing but no usable path. */
+static bool nvme_has_no_path(const char *dir, unsigned int instance)
 {
-	char link[64], directory[PATH_MAX], pattern[PATH_MAX + 48], text[16];
-	unsigned int instance;
+	char pattern[128], text[16];
 	bool usable = false;
 	glob_t paths = { 0 };
 
-	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", disk->major, disk->minor);
-	if (!realpath(link, directory) || sscanf(basename(directory), "nvme%*un%u", &instance) != 1)
+	if (!file_read_line(text, sizeof(text), "%s/device/iopolicy", dir))
 		return false;
-	if (file_read_line(text, sizeof(text), "%s/partition", directory))
-		*strrchr(directory, '/') = '\0';
-	if (!file_read_line(text, sizeof(text), "%s/device/iopolicy", directory))
-		return false;
-	snprintf(pattern, sizeof(pattern), "%s/device/nvme*/nvme*c*n%u", directory, instance);
+	snprintf(pattern, sizeof(pattern), "%s/device/nvme*/nvme*c*n%u", dir, instance);
 	glob(pattern, GLOB_NOSORT, NULL, &paths);
 	for (size_t i = 0; !usable && i < paths.gl_pathc; i++)
 		usable = nvme_path_is_usable(paths.gl_pathv[i]);
 	globfree(&paths);
 	return !usable;
+}
+
+/*
+ * Reads and data writes that are queued for lack of a usable path appear in no counter. So a
+ * blocked or missing path counts as a hang, even if no request is known to be waiting.
+ */
+static bool disk_has_no_path(const char *dir, const char *name)
+{
+	unsigned int instance;
+
+	if (!strncmp(name, "sd", 2))
+		return scsi_path_is_blocked(dir);
+	if (!strncmp(name, "dm-", 3))
+		return multipath_has_no_path(dir);
+	return sscanf(name, "nvme%*un%u", &instance) == 1 && nvme_has_no_path(dir, instance);
 }
 
 /* Reads and writes are checked separately, since either can hang alone. */
@@ -148,13 +152,7 @@ static bool disk_is_hung(struct disk_state *disk, bool is_flushing_log)
 	hung = detect_hung_io(&disk->io[READS], reads, reading, now);
 	hung |= detect_hung_io(&disk->io[WRITES], writes, writing, now);
 	/* The counters omit I/O that multipath has queued, so also check for a hung log flush. */
-	hung |= detect_hung_io(&disk->io[LOG_FLUSH], reads + writes, is_flushing_log, now);
-	/*
-	 * Reads and data writes that are queued for lack of a usable path appear in no counter. So
-	 * treat a blocked or missing path as a hang, even if no request is known to be waiting.
-	 */
-	return hung || scsi_path_is_blocked(disk) || multipath_has_no_path(disk) ||
-	       nvme_has_no_path(disk);
+	return detect_hung_io(&disk->io[LOG_FLUSH], reads + writes, is_flushing_log, now) || hung;
 }
 
 /*
@@ -164,7 +162,7 @@ static bool disk_is_hung(struct disk_state *disk, bool is_flushing_log)
 static void sample_device_stack(dev_t device, bool is_flushing_log)
 {
 	struct disk_state disk = { .major = major(device), .minor = minor(device) };
-	char pattern[64];
+	char dir[48], path[64], name[64], type[64];
 	glob_t lower;
 
 	if (current.nr_disks == DISKS_MAX)
@@ -172,13 +170,17 @@ static void sample_device_stack(dev_t device, bool is_flushing_log)
 	for (size_t i = 0; i < previous.nr_disks; i++)
 		if (previous.disks[i].major == disk.major && previous.disks[i].minor == disk.minor)
 			disk = previous.disks[i];
-	if (disk_is_hung(&disk, is_flushing_log))
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/uevent", disk.major, disk.minor);
+	file_read_value(name, sizeof(name), path, "DEVNAME=");
+	file_read_value(type, sizeof(type), path, "DEVTYPE=");
+	snprintf(dir, sizeof(dir), "/sys/dev/block/%u:%u%s", disk.major, disk.minor,
+		 strcmp(type, "partition") ? "" : "/..");
+	if (disk_is_hung(&disk, is_flushing_log) || disk_has_no_path(dir, name))
 		report_disk_until_ms = now_ms() + HOLD_MS;
 	current.disks[current.nr_disks++] = disk;
 
-	snprintf(pattern, sizeof(pattern), "/sys/dev/block/%u:%u/slaves/*/dev", disk.major,
-		 disk.minor);
-	if (glob(pattern, GLOB_NOSORT, NULL, &lower))
+	snprintf(path, sizeof(path), "%s/slaves/*/dev", dir);
+	if (glob(path, GLOB_NOSORT, NULL, &lower))
 		return;
 	for (size_t i = 0; i < lower.gl_pathc; i++)
 		if (file_read_devno(&device, lower.gl_pathv[i]))

@@ -12,7 +12,7 @@ static struct activity {
 } disk;
 /* The device has a number that no driver uses, so sysfs knows nothing about it. */
 static struct filesystems mounts = { 1, { { .name = "data", .device = 4000 << 8 } } };
-static const char *scsi_state, *unfence_state;
+static const char *scsi_state, *unfence_state, *device_type;
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
 {
@@ -20,8 +20,16 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
 	return 0;
 }
 
+bool __wrap_file_read_value(char *value, size_t size, const char *path, const char *key)
+{
+	return snprintf(value, size, "%s", strcmp(key, "DEVTYPE=") ? "sda" : device_type);
+}
+
 bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 {
+	bool is_whole_disk;
+	va_list args;
+
 	if (!strcmp(format, "/sys/cluster/%s/fence_methods/reserve/unfence_state"))
 		return snprintf(line, size, "%s", unfence_state);
 	if (strstr(format, "/inflight"))
@@ -29,7 +37,11 @@ bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 	if (strstr(format, "%u/stat"))
 		return snprintf(line, size, "%u 0 0 0 %u", disk.reads_completed,
 				disk.writes_completed);
-	return snprintf(line, size, "%s", strstr(format, "device/state") ? scsi_state : "");
+	assert_string_equal(format, "%s/device/state");
+	va_start(args);
+	is_whole_disk = !strstr(va_arg(args, const char *), "/..") == !strcmp(device_type, "disk");
+	va_end(args);
+	return snprintf(line, size, "%s", is_whole_disk ? scsi_state : "");
 }
 
 static enum stall sample_health_after_seconds(unsigned int seconds)
@@ -41,6 +53,7 @@ static enum stall sample_health_after_seconds(unsigned int seconds)
 static int setup(void **state)
 {
 	disk = (struct activity){};
+	device_type = "disk";
 	scsi_state = "running";
 	unfence_state = "complete";
 	return sample_health_after_seconds(10) != STALL_NONE;
@@ -70,6 +83,13 @@ static void test_blocked_scsi_path_is_reported_as_disk_stall(void **state)
 	assert_int_equal(sample_health_after_seconds(1), STALL_DISK);
 }
 
+static void test_blocked_scsi_path_stalls_its_partitions(void **state)
+{
+	device_type = "partition";
+	scsi_state = "blocked";
+	assert_int_equal(sample_health_after_seconds(1), STALL_DISK);
+}
+
 static void test_unanswered_reservation_probe_is_a_disk_stall(void **state)
 {
 	unfence_state = "no-storage";
@@ -92,6 +112,7 @@ int main(void)
 		cmocka_unit_test_setup(test_hung_write_is_reported_until_shortly_after_it_ends,
 				       setup),
 		cmocka_unit_test_setup(test_blocked_scsi_path_is_reported_as_disk_stall, setup),
+		cmocka_unit_test_setup(test_blocked_scsi_path_stalls_its_partitions, setup),
 		cmocka_unit_test_setup(test_unanswered_reservation_probe_is_a_disk_stall, setup),
 		cmocka_unit_test_setup(test_only_a_lasting_freeze_is_reported, setup),
 	};
