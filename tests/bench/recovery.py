@@ -31,7 +31,7 @@ VIRTUAL = {
     '10 filesystems, 512 MiB journals': Case(count=10, journal=512),
     '50 filesystems': Case(count=50),
     # A first mount reads all journals, which would be 100 GiB at the default size.
-    '50 filesystems, 16 nodes, 16 MiB journals': Case(nodes=16, count=50, journal=16),
+    '50 filesystems, 16 nodes, 8 MiB journals': Case(nodes=16, count=50, journal=8),
     'the node had just created 8,000 files':
         Case(workload='mkdir /mnt/1/new && cd /mnt/1/new && seq 8000 | xargs touch'),
     'the node panics': Case(failure='echo c >/proc/sysrq-trigger'),
