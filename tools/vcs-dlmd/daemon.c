@@ -256,7 +256,7 @@ static bool attach_to_kernel(void)
 	return ok;
 }
 
-int daemon_run(const char *name, bool foreground)
+int dlmd_run(const char *name, bool foreground)
 {
 	const struct sockaddr_nl kernel = { .nl_family = AF_NETLINK, .nl_groups = 1 };
 	struct watch signals = {}, uevents = {}, timer = {};

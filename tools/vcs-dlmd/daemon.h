@@ -4,6 +4,6 @@
 #define DLMD_DAEMON_H
 
 /* Returns the exit status. */
-int daemon_run(const char *cluster, bool foreground);
+int dlmd_run(const char *cluster, bool foreground);
 
 #endif

@@ -62,5 +62,5 @@ int main(int argc, char **argv)
 	}
 	if (check)
 		return -check(argv[optind], argv[optind + 1]);
-	return daemon_run(argv[optind], foreground);
+	return dlmd_run(argv[optind], foreground);
 }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Process setup that the daemons share: scheduling, signals and the systemd watchdog. */
+/* The skeleton of a daemon. */
 #include <err.h>
-#include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
+#include <getopt.h>
+#include <limits.h>
+#include <malloc.h>
 #include <sched.h>
 #include <signal.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include <stdarg.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -17,11 +16,86 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <syslog.h>
 #include <systemd/sd-daemon.h>
-#include <unistd.h>
+#include "clock.h"
 #include "daemon.h"
-#include "log.h"
+#include "file.h"
+
+#define EXIT_USAGE	2
+#define OPTIONS_MAX	(DAEMON_OPTIONS_MAX + 2)
+
+static const struct daemon *self;
+static struct loop *loop;
+static bool in_foreground;
+static int exit_status = -1;	/* until daemon_stop() */
+
+void daemon_usage_error(const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args);
+	vwarnx(fmt, args);
+	va_end(args);
+	fputs(self->usage, stderr);
+	exit(EXIT_USAGE);
+}
+
+char **daemon_parse_args(const struct daemon *daemon, int argc, char **argv)
+{
+	struct daemon_option own[OPTIONS_MAX + 1] = {
+		{ .name = "help", .letter = 'h' },
+		{ "foreground", 'f', .flag = &in_foreground },
+	};
+	struct option options[OPTIONS_MAX + 1] = {};
+	char letters[2 * OPTIONS_MAX + 1] = "", *end = letters;
+	int c;
+
+	self = daemon;
+	/* A socket must not become descriptor 0 to 2, which children redirect. */
+	for (int fd = 0; fd <= STDERR_FILENO; fd++)
+		if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
+			err(1, "/dev/null");
+	/* If SIGCHLD were inherited as ignored, the exit statuses of children would be lost. */
+	signal(SIGCHLD, SIG_DFL);
+
+	memcpy(own + 2, daemon->options, sizeof(daemon->options));
+	for (int i = 0; own[i].name; i++) {
+		options[i] = (struct option){
+			own[i].name, !!own[i].value, NULL, own[i].letter ?: UCHAR_MAX + 1 + i,
+		};
+		if (own[i].letter)
+			end += sprintf(end, own[i].value ? "%c:" : "%c", own[i].letter);
+	}
+	while ((c = getopt_long(argc, argv, letters, options, NULL)) != -1) {
+		int i = 0;
+
+		if (c == 'h' || c == '?') {
+			fputs(daemon->usage, c == 'h' ? stdout : stderr);
+			exit(c == 'h' ? 0 : EXIT_USAGE);
+		}
+		while (options[i].val != c)
+			i++;
+		if (own[i].value)
+			*own[i].value = optarg;
+		else
+			*own[i].flag = true;
+	}
+	if (optind < argc && !daemon->has_operands)
+		daemon_usage_error("unexpected argument \"%s\"", argv[optind]);
+	return argv + optind;
+}
+
+bool fd_is_journal(int fd)
+{
+	const char *stream = getenv("JOURNAL_STREAM");
+	char name[48];
+	struct stat st;
+
+	if (!stream || fstat(fd, &st))
+		return false;
+	snprintf(name, sizeof(name), "%ju:%ju", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);
+	return !strcmp(stream, name);
+}
 
 void daemon_init(const char *name, bool foreground)
 {
@@ -33,35 +107,24 @@ void daemon_init(const char *name, bool foreground)
 	log_open(name, LOG_SOCKET, terminal);
 }
 
-/*
- * Raises the daemon's priority to nice -20, the same as the workqueues of vcs.ko.
- *
- * A real-time policy would be worse. Real-time throttling guarantees some CPU time to normal tasks
- * only, so other real-time tasks could starve a real-time daemon until the systemd watchdog and the
- * kernel's callback timeout expired.
- */
-static bool raise_priority(void)
-{
-	static const struct sched_param param;
-
-	return !sched_setscheduler(0, SCHED_OTHER, &param) &&
-	       !setpriority(PRIO_PROCESS, 0, PRIO_MIN);
-}
-
 void daemon_protect_from_starvation(void)
 {
-	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-
-	if (fd < 0 || write(fd, "-1000", 5) != 5)
+	if (!file_write_value("-1000", "/proc/self/oom_score_adj"))
 		log_text(LOG_WARNING, "cannot exempt the daemon from the OOM killer: %m");
-	if (fd >= 0)
-		close(fd);
+	/* Each thread's own arena would be locked into RAM. */
+	mallopt(M_ARENA_MAX, 1);
 	if (mlockall(MCL_CURRENT | MCL_FUTURE))
 		log_text(LOG_WARNING, "cannot lock memory: %m");
 	if (prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0))
 		log_text(LOG_WARNING,
 			 "cannot set PR_SET_IO_FLUSHER; memory allocations may block on cluster I/O: %m");
-	if (!raise_priority())
+	/*
+	 * Nice -20 is the priority of the workqueues of vcs.ko. A real-time policy would be worse.
+	 * Real-time throttling guarantees some CPU time to normal tasks only, so other real-time
+	 * tasks could starve the daemon until systemd's watchdog and the kernel's timeout expired.
+	 */
+	if (sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){}) ||
+	    setpriority(PRIO_PROCESS, 0, PRIO_MIN))
 		log_text(LOG_WARNING, "cannot raise the scheduling priority: %m");
 }
 
@@ -83,63 +146,121 @@ int daemon_open_signalfd(bool hangup)
 	return fd;
 }
 
-bool fd_is_journal(int fd)
+/*
+ * Sends a message without sd_notify(), for two reasons. sd_notify() blocks if systemd stalls and
+ * the socket's queue fills up, which would halt recovery. It also looks up the socket's path on
+ * each call, and so fails if the file in /run has been deleted. systemd would then kill the daemon.
+ */
+static bool notify_without_blocking(const char *text)
 {
-	const char *stream = getenv("JOURNAL_STREAM");
-	char name[48];
-	struct stat st;
-
-	if (!stream || fstat(fd, &st))
-		return false;
-	snprintf(name, sizeof(name), "%ju:%ju", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);
-	return !strcmp(stream, name);
-}
-
-static int systemd_notify_socket_open(void)
-{
+	static int fd = -1;
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
-	const char *path = getenv("NOTIFY_SOCKET");
-	size_t len;
-	int fd;
+	const char *path = getenv("NOTIFY_SOCKET") ?: "";
+	size_t len = strlen(path);
 
-	if (!path || (*path != '/' && *path != '@'))
-		return -1;
-	len = strlen(path);
-	if (len >= sizeof(to.sun_path))
-		return -1;
+	if ((*path != '/' && *path != '@') || len >= sizeof(to.sun_path))
+		return false;
 	memcpy(to.sun_path, path, len);
 	if (*path == '@')
 		to.sun_path[0] = '\0';
-	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (fd >= 0 && connect(fd, (struct sockaddr *)&to,
-			       offsetof(struct sockaddr_un, sun_path) + len)) {
-		close(fd);
-		return -1;
+
+	bool is_connected = fd >= 0;
+
+	if (!is_connected) {
+		fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+		is_connected = !connect(fd, (struct sockaddr *)&to,
+					offsetof(struct sockaddr_un, sun_path) + len);
 	}
-	return fd;
+	if (is_connected && send(fd, text, strlen(text), MSG_NOSIGNAL) >= 0)
+		return true;
+	if (!is_connected || errno != EAGAIN)
+		close(take_fd(fd));
+	return false;
 }
 
-/*
- * Sends the keep-alive message without sd_notify(), for two reasons. sd_notify() blocks if systemd
- * stalls and the socket's queue fills up, which would halt locking and recovery. sd_notify() also
- * looks up the socket path on each call, and so fails if the socket file in /run has been deleted.
- * systemd would then kill the daemon.
- */
 void notify_systemd_watchdog(uint64_t now_ms)
 {
-	static const char text[] = "WATCHDOG=1";
 	static uint64_t next_ms;
-	static int fd = -1;
 	uint64_t limit_us;
 
 	if (now_ms < next_ms || sd_watchdog_enabled(0, &limit_us) <= 0)
 		return;
 	next_ms = now_ms + limit_us / 6000;
-	if (fd < 0)
-		fd = systemd_notify_socket_open();
-	/* Errors are not logged, because systemd itself reports a missed keep-alive. */
-	if (fd < 0 || send(fd, text, strlen(text), MSG_NOSIGNAL) >= 0 || errno == EAGAIN)
+	notify_without_blocking("WATCHDOG=1");
+}
+
+/* A failure is not logged, because systemd itself reports a missed keep-alive. */
+static void send_keepalive(struct watch *timer)
+{
+	uint64_t limit_us;
+
+	if (sd_watchdog_enabled(0, &limit_us) <= 0)
 		return;
-	close(fd);
-	fd = -1;
+	notify_without_blocking("WATCHDOG=1");
+	loop_start_timer(loop, timer, limit_us / 6000, send_keepalive);
+}
+
+void daemon_set_status(const char *fmt, ...)
+{
+	static char last[256];
+	char text[sizeof(last)] = "STATUS=";
+	va_list args;
+
+	va_start(args);
+	vsnprintf(text + strlen(text), sizeof(text) - strlen(text), fmt, args);
+	va_end(args);
+	if (strcmp(last, text) && notify_without_blocking(text))
+		strcpy(last, text);
+}
+
+static void on_signal(struct watch *watch)
+{
+	struct signalfd_siginfo info;
+
+	if (read(watch->fd, &info, sizeof(info)) != sizeof(info))
+		return;
+	if (info.ssi_signo == SIGHUP) {
+		if (self->reload)
+			self->reload();
+	} else if (self->terminate) {
+		self->terminate(info.ssi_signo);
+	} else {
+		daemon_stop(0);
+	}
+}
+
+struct loop *daemon_start(void)
+{
+	static struct watch signals, keepalive;
+
+	daemon_init(self->name, in_foreground);
+	loop = loop_new();
+	loop_watch(loop, &signals, daemon_open_signalfd(true), on_signal);
+	send_keepalive(&keepalive);
+	daemon_protect_from_starvation();
+	return loop;
+}
+
+void daemon_ready(void)
+{
+	sd_notify(0, "READY=1");
+}
+
+void daemon_stop(int status)
+{
+	if (exit_status < 0)
+		exit_status = status;
+}
+
+int daemon_run(void)
+{
+	while (exit_status < 0) {
+		int ms = self->work ? self->work() : -1;
+
+		if (exit_status < 0)
+			loop_run_once(loop, ms);
+	}
+	if (!exit_status)
+		sd_notify(0, "STOPPING=1");
+	return exit_status;
 }

@@ -1,30 +1,72 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Process setup that the daemons share: scheduling, signals and the systemd watchdog. */
+/*
+ * The skeleton of a daemon: its command line, log, signals, main loop and contact with systemd.
+ *
+ *	daemon_parse_args(&description, argc, argv);
+ *	...				what may fail with a message on the terminal
+ *	loop = daemon_start();
+ *	...				threads, watches and timers
+ *	daemon_ready();
+ *	return daemon_run();
+ */
 #ifndef LIB_DAEMON_H
 #define LIB_DAEMON_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include <syslog.h>
+#include "log.h"
+#include "loop.h"
 
-/* Daemonizes the process unless @foreground is set, and opens the log. Exits on failure. */
-void daemon_init(const char *name, bool foreground);
+#define DAEMON_OPTIONS_MAX	6
+
+/* An option has either @flag, which it sets, or @value, which receives its argument. */
+struct daemon_option {
+	const char *name;
+	char letter;		/* or 0 */
+	bool *flag;
+	const char **value;
+};
+
+/* The callbacks are optional, and run in the main loop. */
+struct daemon {
+	const char *name, *usage;
+	struct daemon_option options[DAEMON_OPTIONS_MAX];	/* besides -f and -h */
+	bool has_operands;
+	/* SIGHUP, which is otherwise ignored. */
+	void (*reload)(void);
+	/* SIGTERM or SIGINT. The default is daemon_stop(0). */
+	void (*terminate)(int signo);
+	/* Runs first, and after each event. Returns the most ms until its next run, or -1. */
+	int (*work)(void);
+};
+
+/* Returns the operands, which end with NULL. Exits after --help or a mistake. Keeps @daemon. */
+char **daemon_parse_args(const struct daemon *daemon, int argc, char **argv);
+[[noreturn, gnu::format(printf, 1, 2)]]
+void daemon_usage_error(const char *fmt, ...);
 
 /*
- * Lock the daemon's memory, keep memory reclaim in the daemon from waiting for I/O, exempt the
- * daemon from the OOM killer and set nice -20. Failures are logged. New threads and child processes
- * inherit the nice value, so they must set their own priority before running another program.
+ * Detaches unless -f was given, opens the log, blocks the three signals above and ignores SIGPIPE.
+ * From now on, the loop feeds systemd's watchdog. Exits on failure.
+ *
+ * The daemon must work on an overloaded node, so this also locks its memory, keeps its memory
+ * reclaim from waiting for I/O, exempts it from the OOM killer and sets nice -20. Threads and child
+ * processes inherit the nice value, so they must set their own before running another program.
  */
-void daemon_protect_from_starvation(void);
+struct loop *daemon_start(void);
+void daemon_ready(void);
+/* Sets the line that "systemctl status" shows. Does not block, and is cheap to repeat. */
+[[gnu::format(printf, 1, 2)]]
+void daemon_set_status(const char *fmt, ...);
+/* Runs the loop, and returns the @status of the first call of daemon_stop(). */
+int daemon_run(void);
+void daemon_stop(int status);
 
-/*
- * Returns a signalfd for SIGINT, SIGTERM and (if @hangup) SIGHUP. Also ignores SIGPIPE. Exits on
- * failure.
- */
-int daemon_open_signalfd(bool hangup);
-
-/* Pings the systemd watchdog, at most six times per WatchdogSec=. Call it from the main loop. */
-void notify_systemd_watchdog(uint64_t now_ms);
-/* Returns true if @fd is connected to the systemd journal. */
 bool fd_is_journal(int fd);
+
+/* For the daemons that do not use daemon_start() yet. */
+void daemon_init(const char *name, bool foreground);
+void daemon_protect_from_starvation(void);
+int daemon_open_signalfd(bool hangup);
+void notify_systemd_watchdog(uint64_t now_ms);
 
 #endif

@@ -3,13 +3,39 @@
 #ifndef LIB_FILE_H
 #define LIB_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
+#include "cleanup.h"
 
-/* Read the first line of the file whose path is given by @format. On failure, @line is empty. */
-__attribute__((format(printf, 3, 4)))
+/* A function with a @format takes the path as printf() would print it. */
+
+/*
+ * Return the paths that match a shell pattern, in which braces are expanded. The array is sorted
+ * for each alternative, ends with NULL, and is one block for free(). Without memory, this aborts.
+ */
+[[nodiscard, gnu::format(printf, 1, 2), gnu::returns_nonnull]]
+const char **file_glob(const char *format, ...);
+/* Define "const char *@path", and loop over file_glob(...). The body may break or return. */
+#define for_each_file(path, ...) \
+	for (const char **_paths autofree = file_glob(__VA_ARGS__), **_at = _paths, *(path); \
+	     ((path) = *_at); _at++)
+
+/* These do not allocate memory. file_open() adds O_CLOEXEC, and creates files with mode 0600. */
+[[nodiscard, gnu::format(printf, 2, 3)]]
+int file_open(int flags, const char *format, ...);
+[[nodiscard, gnu::format(printf, 1, 2)]]
+bool file_exists(const char *format, ...);
+/* Write @value to an existing file, such as an attribute. Returns false with errno set. */
+[[nodiscard, gnu::format(printf, 2, 3)]]
+bool file_write_value(const char *value, const char *format, ...);
+
+/* Read the first line of a file. On failure, @line is empty. */
+[[gnu::format(printf, 3, 4)]]
 bool file_read_line(char *line, size_t size, const char *format, ...);
+/* Return the decimal number with which a file begins, or @fallback. */
+[[nodiscard, gnu::format(printf, 2, 3)]]
+int64_t file_read_number(int64_t fallback, const char *format, ...);
 /* Find the first line of file @path that begins with @key, and copy the rest to @value. */
 bool file_read_value(char *value, size_t size, const char *path, const char *key);
 /* Read a device number, "MAJOR:MINOR". */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Adapts sd-event to fencing: timers are exact, a failure to add an event source ends the process,
- * and the loop remains usable after it has been stopped.
+ * Adapts sd-event to the tools: timers are exact, a failure to add an event source ends the
+ * process, and the loop remains usable after it has been stopped.
  */
 #include <err.h>
 #include <stdlib.h>
@@ -40,10 +40,15 @@ void loop_free(struct loop *loop)
 	free(loop);
 }
 
+void loop_run_once(struct loop *loop, int ms)
+{
+	exit_on_error(sd_event_run(loop->event, ms < 0 ? UINT64_MAX : ms * 1000ULL));
+}
+
 void loop_run(struct loop *loop)
 {
 	for (loop->stopped = false; !loop->stopped;)
-		exit_on_error(sd_event_run(loop->event, UINT64_MAX));
+		loop_run_once(loop, -1);
 }
 
 void loop_stop(struct loop *loop)
@@ -51,47 +56,51 @@ void loop_stop(struct loop *loop)
 	loop->stopped = true;
 }
 
-static int on_timer_expired(sd_event_source *source, uint64_t usec, void *arg)
+static int on_timer_expired(sd_event_source *, uint64_t, void *arg)
 {
 	struct watch *watch = arg;
 
-	(void)source;
-	(void)usec;
-	watch->ready(watch);
+	if (watch->ready)
+		watch->ready(watch);
 	return 0;
 }
 
-static int on_fd_readable(sd_event_source *source, int fd, uint32_t events, void *arg)
+static int on_fd_ready(sd_event_source *source, int, uint32_t, void *watch)
 {
-	struct watch *watch = arg;
+	return on_timer_expired(source, 0, watch);
+}
 
-	(void)source;
-	(void)fd;
-	(void)events;
-	watch->ready(watch);
-	return 0;
+void loop_watch_events(struct loop *loop, struct watch *watch, int fd, uint32_t events,
+		       void (*ready)(struct watch *watch))
+{
+	watch->fd = fd;
+	watch->ready = ready;
+	exit_on_error(sd_event_add_io(loop->event, &watch->source, fd, events, on_fd_ready, watch));
 }
 
 void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch))
 {
-	watch->fd = fd;
-	watch->ready = ready;
-	exit_on_error(sd_event_add_io(loop->event, &watch->source, fd, EPOLLIN, on_fd_readable,
-				      watch));
+	loop_watch_events(loop, watch, fd, EPOLLIN, ready);
 }
 
 void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 		      void (*ready)(struct watch *timer))
 {
-	watch_stop(timer);
-	timer->ready = ready;
 	/*
 	 * Use an absolute time. sd-event would count a relative time from the loop's last wakeup,
 	 * so the timer could expire early and shorten a fence delay.
 	 */
-	exit_on_error(sd_event_add_time(loop->event, &timer->source, CLOCK_MONOTONIC,
-					(now_ms() + ms) * 1000, ACCURACY_US, on_timer_expired,
-					timer));
+	uint64_t usec = (now_ms() + ms) * 1000;
+
+	timer->ready = ready;
+	if (timer->source && sd_event_source_get_event(timer->source) == loop->event) {
+		exit_on_error(sd_event_source_set_time(timer->source, usec));
+		exit_on_error(sd_event_source_set_enabled(timer->source, SD_EVENT_ONESHOT));
+		return;
+	}
+	watch_stop(timer);
+	exit_on_error(sd_event_add_time(loop->event, &timer->source, CLOCK_MONOTONIC, usec,
+					ACCURACY_US, on_timer_expired, timer));
 }
 
 void watch_stop(struct watch *watch)

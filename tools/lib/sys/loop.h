@@ -3,7 +3,6 @@
 #ifndef LIB_LOOP_H
 #define LIB_LOOP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <systemd/sd-event.h>
@@ -24,13 +23,18 @@ struct watch {
 
 struct loop *loop_new(void);
 void loop_free(struct loop *loop);
+/* Waits up to @ms (-1: without limit) or until a signal handler runs, and calls one callback. */
+void loop_run_once(struct loop *loop, int ms);
 /* Runs until loop_stop(). */
 void loop_run(struct loop *loop);
 void loop_stop(struct loop *loop);
 
-/* Calls @ready whenever @fd is readable. Exits the process on failure. */
+/* Calls @ready whenever @fd is readable; NULL only wakes the loop. Exits the process on failure. */
 void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch));
-/* Starts or restarts a one-shot timer. */
+/* The same for other @events of epoll, such as EPOLLPRI. */
+void loop_watch_events(struct loop *loop, struct watch *watch, int fd, uint32_t events,
+		       void (*ready)(struct watch *watch));
+/* Starts or restarts a one-shot timer. Only the first start after watch_stop() allocates memory. */
 void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 		      void (*ready)(struct watch *timer));
 
