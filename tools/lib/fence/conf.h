@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include "lib/sys/cleanup.h"
 #include "lib/sys/ini_file.h"
 #include "lib/cluster/node_label.h"
 
@@ -119,6 +120,7 @@ char *make_absolute_path(const char *path);
 /* Loads fence.conf from @path. On failure, returns NULL with "FILE:LINE: message" in @error. */
 struct config *config_load(const char *path, char *error);
 void config_free(struct config *config);
+DEFINE_RELEASE(struct config *, config_free)
 
 bool config_serves_cluster(const struct config *config, const char *cluster);
 const struct section *config_find_section(const struct config *config,
@@ -145,6 +147,7 @@ struct target *config_build_target(const struct config *config, const char *clus
 struct target *config_resolve_node(const struct config *config, const char *cluster,
 				   uint32_t nodeid);
 void target_free(struct target *target);
+DEFINE_RELEASE(struct target *, target_free)
 
 /*
  * Returns true if @option holds a password. The option "key" does not count, because it holds a
