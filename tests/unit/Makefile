@@ -84,7 +84,7 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 $(unit)/vcsctl/multipath_test: mocked += open ioctl check_report
 $(unit)/vcsctl/membership_test: mocked += bootstrap_record_check modules_are_installed \
 	grub_default_kernel cluster_lock_try
-$(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster_raw nodelist_get
+$(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect record_fetch nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \
 	declared_off_hold declared_off_add dlm_reports_walk

@@ -1,23 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * Node names in the arguments and the output of commands.
- *
- * @cluster is a cluster name or the path of its configuration file. The first call for a cluster
- * reads that file and the kernel's nodelist, either of which may be missing, and caches the result
- * in @ctl. The first call also sends a netlink request and overwrites vcs_client_error(), so do not
- * make it while building another request. The returned strings are printable, and owned by @ctl.
- */
+/* For the callers that still keep their data as JSON. */
 #ifndef VCSCTL_NODE_NAME_H
 #define VCSCTL_NODE_NAME_H
 
-#include "vcsctl.h"
+#include "model/kernel.h"
+#include "model/names.h"
 
-/* Returns the node's name, or NULL if it has none. For output that also shows the node ID. */
-const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Returns the node's name, or a string such as "node 3" if it has none. Use in messages. */
-const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Returns a string such as "alpha (ID 3)", or "node 3" if the node has no name. */
-const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /*
  * Look up the node ID in @object[@id_key], and store the node's name, if it has one, in
  * @object[@name_key].
@@ -38,21 +26,5 @@ void node_expand_names_in_field(struct vcsctl *ctl, const char *cluster, json_t 
  * NULL if @message contains the cluster name.
  */
 void node_expand_names_in_message(struct vcsctl *ctl, const char *cluster, json_t *message);
-/* Clear the name cache, so that new nodes are found. This frees all strings returned so far. */
-void node_name_cache_clear(struct vcsctl *ctl);
-
-/*
- * Look up a NODE argument, which is a name, a name without its domain, an address or a node ID.
- * Fails if @text matches no node or several nodes. A node ID need not be configured, because some
- * providers have no nodelist. Returns an exit code.
- */
-int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint32_t *nodeid);
-
-/*
- * Ask the user to confirm an action by typing the node's name or ID. @verb and @done describe the
- * action in messages, for example "fence it" and "fenced". Returns an exit code.
- */
-int prompt_to_confirm_node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-				const char *verb, const char *done);
 
 #endif

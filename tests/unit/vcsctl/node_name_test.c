@@ -5,7 +5,7 @@
 #include <errno.h>
 #include "lib/sys/text.h"
 #include "lib/cluster/corosync_conf.h"
-#include "vcsctl/node_name.h"
+#include "vcsctl/model/query.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "test.h"
 
@@ -40,10 +40,13 @@ int __wrap_nodelist_get(struct vcsctl *unused, const char *cluster, struct nodel
 	return -EOPNOTSUPP;
 }
 
-json_t *__wrap_vcsctl_get_cluster_raw(struct vcsctl *unused, const char *cluster,
-				      struct vcs_error *e)
+void *__wrap_record_fetch(struct vcsctl *, const struct record_type *, const char *, bool, size_t *,
+			  struct vcs_error *)
 {
-	return json_pack("{s:s}", "provider", provider);
+	struct cluster_info *cluster = calloc(1, sizeof(*cluster));
+
+	strcpy(cluster->provider, provider);
+	return cluster;
 }
 
 static int reset_name_cache(void **state)
@@ -85,11 +88,9 @@ static void node_placeholders_expand_to_names_or_plain_ids(void **state)
 	char stripped[64];
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		json_t *message = json_pack("{s:s}", "text", cases[i].text);
+		autofree char *expanded = node_expand_names(&ctl, "alpha", cases[i].text);
 
-		node_expand_names_in_message(&ctl, "alpha", message);
-		assert_string_equal(vcs_json_str(message, "text"), cases[i].expanded);
-		json_decref(message);
+		assert_string_equal(expanded, cases[i].expanded);
 		text_unwrap_node_references(strcpy(stripped, cases[i].text));
 		assert_string_equal(stripped, cases[i].stripped);
 	}

@@ -1,134 +1,116 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Prints tables with aligned columns, and formats times. */
-#include <err.h>
+/* Prints tables with libsmartcols, and formats numbers and times. */
 #include <inttypes.h>
-#include <stdbool.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
+#include <libsmartcols.h>
+#include "array.h"
 #include "table.h"
 
 struct table {
-	const char *const *titles;
-	size_t nr_columns;
-	size_t nr_rows;
-	char **cells;		/* in row-major order */
+	struct libscols_table *scols;
 };
 
 struct table *table_new(const char *const *titles)
 {
-	struct table *table = calloc(1, sizeof(*table));
+	struct table *table = or_abort(malloc(sizeof(*table)));
 
-	if (!table)
-		err(1, "table");
-	table->titles = titles;
-	while (titles[table->nr_columns])
-		table->nr_columns++;
+	table->scols = or_abort(scols_new_table());
+	scols_table_set_column_separator(table->scols, "  ");
+	/* Never wrap or cut a cell, and do not escape UTF-8: the texts are already printable. */
+	scols_table_set_termforce(table->scols, SCOLS_TERMFORCE_NEVER);
+	scols_table_enable_noencoding(table->scols, true);
+	for (; *titles; titles++) {
+		bool is_right = **titles == '>';
+
+		or_abort(scols_table_new_column(table->scols, *titles + is_right, 0,
+						is_right ? SCOLS_FL_RIGHT : 0));
+	}
 	return table;
 }
 
 void table_add_row(struct table *table, const char *const *cells)
 {
-	size_t at = table->nr_rows * table->nr_columns;
-	size_t i;
+	struct libscols_line *line = or_abort(scols_table_new_line(table->scols, NULL));
 
-	table->cells = reallocarray(table->cells, at + table->nr_columns, sizeof(*table->cells));
-	if (!table->cells)
-		err(1, "table");
-	for (i = 0; i < table->nr_columns; i++) {
-		table->cells[at + i] = strdup(cells[i]);
-		if (!table->cells[at + i])
-			err(1, "table");
-	}
-	table->nr_rows++;
+	for (size_t i = 0; i < scols_table_get_ncols(table->scols); i++)
+		if (scols_line_set_data(line, i, cells[i]))
+			abort();
 }
 
-static void print_cell(FILE *out, const char *text, int width, int right, int last)
+void table_print(struct table *table, FILE *out)
 {
-	if (right)
-		fprintf(out, "%*s", width, text);
-	else if (last)
-		fputs(text, out);
-	else
-		fprintf(out, "%-*s", width, text);
-	fputs(last ? "\n" : "  ", out);
-}
-
-static bool is_right_aligned(const struct table *table, size_t column)
-{
-	return table->titles[column][0] == '>';
-}
-
-void table_print(const struct table *table, FILE *out)
-{
-	size_t nr = table->nr_columns, row, i;
-	int *width = calloc(nr, sizeof(*width));
-	const char *cell;
-
-	if (!width)
-		err(1, "table");
-	for (i = 0; i < nr; i++) {
-		width[i] = strlen(table->titles[i] + is_right_aligned(table, i));
-		for (row = 0; row < table->nr_rows; row++) {
-			cell = table->cells[row * nr + i];
-			if ((int)strlen(cell) > width[i])
-				width[i] = strlen(cell);
-		}
-	}
-	for (i = 0; i < nr; i++)
-		print_cell(out, table->titles[i] + is_right_aligned(table, i), width[i],
-			   is_right_aligned(table, i), i + 1 == nr);
-	for (row = 0; row < table->nr_rows; row++)
-		for (i = 0; i < nr; i++)
-			print_cell(out, table->cells[row * nr + i], width[i],
-				   is_right_aligned(table, i), i + 1 == nr);
-	free(width);
+	scols_table_set_stream(table->scols, out);
+	scols_print_table(table->scols);
 }
 
 void table_free(struct table *table)
 {
-	size_t i;
-
-	for (i = 0; i < table->nr_rows * table->nr_columns; i++)
-		free(table->cells[i]);
-	free(table->cells);
+	scols_unref_table(table->scols);
 	free(table);
+}
+
+struct short_text format_number(int64_t number)
+{
+	struct short_text out;
+
+	snprintf(out.text, sizeof(out.text), "%" PRId64, number);
+	return out;
+}
+
+struct short_text format_age(uint64_t ms)
+{
+	unsigned long long s = ms / 1000;
+	struct short_text out;
+
+	if (s < 1)
+		snprintf(out.text, sizeof(out.text), "%" PRIu64 " ms", ms);
+	else if (s < 60)
+		snprintf(out.text, sizeof(out.text), "%llu s", s);
+	else if (s < 3600)
+		snprintf(out.text, sizeof(out.text), "%llu min %llu s", s / 60, s % 60);
+	else if (s < 86400)
+		snprintf(out.text, sizeof(out.text), "%llu h %llu min", s / 3600, s % 3600 / 60);
+	else
+		snprintf(out.text, sizeof(out.text), "%llu d %llu h", s / 86400, s % 86400 / 3600);
+	return out;
+}
+
+struct short_text format_time(const char *format, time_t when)
+{
+	struct short_text out = { "-" };
+	struct tm tm;
+
+	if (localtime_r(&when, &tm))
+		strftime(out.text, sizeof(out.text), format, &tm);
+	return out;
+}
+
+struct short_text format_time_ns(uint64_t ns)
+{
+	struct short_text out;
+
+	snprintf(out.text, sizeof(out.text), "%.32s.%03u",
+		 format_time("%F %T", ns / 1000000000).text, (unsigned int)(ns / 1000000 % 1000));
+	return out;
+}
+
+bool is_today(time_t when)
+{
+	return !strcmp(format_time("%F", when).text, format_time("%F", time(NULL)).text);
 }
 
 const char *age_text(uint64_t ms, char *buf, size_t len)
 {
-	uint64_t s = ms / 1000;
-
-	if (s < 1)
-		snprintf(buf, len, "%" PRIu64 " ms", ms);
-	else if (s < 60)
-		snprintf(buf, len, "%" PRIu64 " s", s);
-	else if (s < 3600)
-		snprintf(buf, len, "%" PRIu64 " min %" PRIu64 " s", s / 60, s % 60);
-	else if (s < 86400)
-		snprintf(buf, len, "%" PRIu64 " h %" PRIu64 " min", s / 3600, s % 3600 / 60);
-	else
-		snprintf(buf, len, "%" PRIu64 " d %" PRIu64 " h", s / 86400, s % 86400 / 3600);
+	snprintf(buf, len, "%s", format_age(ms).text);
 	return buf;
 }
 
 const char *time_text(uint64_t ns, char *buf, size_t len)
 {
-	time_t s = ns / 1000000000;
-	char date[32];
-	struct tm tm;
-
-	localtime_r(&s, &tm);
-	strftime(date, sizeof(date), "%F %T", &tm);
-	snprintf(buf, len, "%s.%03u", date, (unsigned int)(ns / 1000000 % 1000));
+	snprintf(buf, len, "%s", format_time_ns(ns).text);
 	return buf;
 }
 
 bool is_same_day(time_t a, time_t b)
 {
-	struct tm first, second;
-
-	localtime_r(&a, &first);
-	localtime_r(&b, &second);
-	return first.tm_year == second.tm_year && first.tm_yday == second.tm_yday;
+	return !strcmp(format_time("%F", a).text, format_time("%F", b).text);
 }
