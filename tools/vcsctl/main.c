@@ -1,86 +1,58 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl, the administration tool of the Virtual Cluster Switch: command dispatch and help.
+ * vcsctl, the administration tool of the Virtual Cluster Switch: finding a command, and help.
  *
  * A command name is one word, such as "status", or a noun and a subcommand, such as "fence list". A
  * noun on its own never modifies anything: it runs the noun's "list" subcommand, if there is one.
  */
 #include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include "../../include/vcs_version.h"
+#include "cli/typo.h"
+#include "commands/commands.h"
 #include "module.h"
-#include "typo.h"
-#include "vcsctl.h"
 
-/* Each entry is either a heading for the help text or a command. */
-static const struct entry {
-	const char *heading;
-	const struct vcsctl_cmd *cmd;
-} entries[] = {
-#define HEADING(text)	{ .heading = (text) },
-#define COMMAND(name)	{ .cmd = &(name) },
-#include "commands.def"
+static const struct vcsctl_cmd *const commands[] = {
+#define HEADING(text)
+#define COMMAND(name)	&(name),
+#include "commands/commands.def"
+#undef HEADING
+#undef COMMAND
 };
 
-#define NR_ENTRIES (sizeof(entries) / sizeof(*entries))
-
-/* Iterate over the commands in entries[], skipping the headings. Returns NULL at the end. */
-static const struct vcsctl_cmd *next_command(size_t *pos)
-{
-	while (*pos < NR_ENTRIES && !entries[*pos].cmd)
-		++*pos;
-	return *pos < NR_ENTRIES ? entries[(*pos)++].cmd : NULL;
-}
-
 /* Returns the second word of the command's name, or "". */
-static const char *subcommand_name(const struct vcsctl_cmd *cmd)
+static const char *subcommand_of(const struct vcsctl_cmd *cmd)
 {
-	const char *space = strchr(cmd->name, ' ');
-
-	return space ? space + 1 : "";
+	return (strchr(cmd->name, ' ') ?: " ") + 1;
 }
 
-static bool command_first_word_is(const struct vcsctl_cmd *cmd, const char *word)
+static bool first_word_is(const struct vcsctl_cmd *cmd, const char *word)
 {
-	size_t len = strcspn(cmd->name, " ");
-
-	return strlen(word) == len && !strncmp(cmd->name, word, len);
+	return strlen(word) == strcspn(cmd->name, " ") && !strncmp(cmd->name, word, strlen(word));
 }
 
-/* Look up a command by name. @subcommand is "" for a one-word command. */
 static const struct vcsctl_cmd *find_command(const char *word, const char *subcommand)
 {
-	const struct vcsctl_cmd *cmd;
-
-	for (size_t pos = 0; (cmd = next_command(&pos));)
-		if (command_first_word_is(cmd, word) && !strcmp(subcommand_name(cmd), subcommand))
-			return cmd;
+	for_each_of(cmd, commands)
+		if (first_word_is(*cmd, word) && !strcmp(subcommand_of(*cmd), subcommand))
+			return *cmd;
 	return NULL;
 }
 
 static bool has_subcommands(const char *word)
 {
-	const struct vcsctl_cmd *cmd;
-
-	for (size_t pos = 0; (cmd = next_command(&pos));)
-		if (command_first_word_is(cmd, word) && *subcommand_name(cmd))
+	for_each_of(cmd, commands)
+		if (first_word_is(*cmd, word) && *subcommand_of(*cmd))
 			return true;
 	return false;
 }
 
 static void print_commands(FILE *out)
 {
-	const struct entry *entry;
-
 	fputs("usage: vcsctl COMMAND [SUBCOMMAND] [ARGUMENTS]\n"
 	      "       vcsctl --version\n", out);
-	for (entry = entries; entry < entries + NR_ENTRIES; entry++)
-		if (entry->cmd)
-			fprintf(out, "  %-15s  %s\n", entry->cmd->name, entry->cmd->summary);
-		else
-			fprintf(out, "\n%s:\n", entry->heading);
+#define HEADING(text)	fprintf(out, "\n%s:\n", text);
+#define COMMAND(cmd)	fprintf(out, "  %-15s  %s\n", (cmd).name, (cmd).summary);
+#include "commands/commands.def"
 	fputs("\nA node is specified by its name, address or node ID. The cluster name may be\n"
 	      "omitted if there is only one cluster. Every command accepts -j for JSON output.\n",
 	      out);
@@ -88,12 +60,10 @@ static void print_commands(FILE *out)
 
 static void print_subcommands(const char *noun, FILE *out)
 {
-	const struct vcsctl_cmd *cmd;
-
 	fprintf(out, "usage: vcsctl %s SUBCOMMAND [ARGUMENTS]\n\n", noun);
-	for (size_t pos = 0; (cmd = next_command(&pos));)
-		if (command_first_word_is(cmd, noun))
-			fprintf(out, "  %-8s  %s\n", subcommand_name(cmd), cmd->summary);
+	for_each_of(cmd, commands)
+		if (first_word_is(*cmd, noun))
+			fprintf(out, "  %-8s  %s\n", subcommand_of(*cmd), (*cmd)->summary);
 	fprintf(out, "\nRun \"vcsctl help %s SUBCOMMAND\" for details.\n", noun);
 }
 
@@ -106,7 +76,7 @@ static void print_subcommands(const char *noun, FILE *out)
 static int suggestion_rank(const struct vcsctl_cmd *cmd, const char *first, const char *second)
 {
 	enum { RANK_LIST = TYPO_UNRELATED, RANK_ANY, RANK_NOUN_OMITTED, RANKS_PER_TYPO };
-	const char *sub = subcommand_name(cmd);
+	const char *sub = subcommand_of(cmd);
 	int to_first = typo_distance(first, cmd->name, strcspn(cmd->name, " "));
 	int to_sub = typo_distance(first, sub, strlen(sub));
 	int rank = *sub ? typo_distance(second, sub, strlen(sub)) : 0;
@@ -123,43 +93,39 @@ static int suggestion_rank(const struct vcsctl_cmd *cmd, const char *first, cons
 /* Report an unknown command and suggest the closest ones. @second may be "". */
 static int fail_unknown_command(const char *first, const char *second)
 {
-	const struct vcsctl_cmd *cmd, *closest[NR_ENTRIES];
+	const char *closest[ARRAY_SIZE(commands)];
 	bool show_second = has_subcommands(first);
-	char hint[256] = "see \"vcsctl help\"";
-	int rank, best = INT_MAX;
-	size_t nr = 0, len = 0;
+	int best = INT_MAX - 1;
+	DEFINE_STRBUF(hint);
+	size_t nr = 0;
 
-	for (size_t pos = 0; (cmd = next_command(&pos));) {
-		rank = suggestion_rank(cmd, first, second);
+	for_each_of(cmd, commands) {
+		int rank = suggestion_rank(*cmd, first, second);
+
 		if (rank < best) {
 			best = rank;
 			nr = 0;
 		}
-		if (rank == best && rank != INT_MAX)
-			closest[nr++] = cmd;
+		if (rank == best)
+			closest[nr++] = (*cmd)->name;
 	}
-	for (size_t i = 0; i < nr && len < sizeof(hint); i++)
-		len += snprintf(hint + len, sizeof(hint) - len, "%s\"%s\"%s",
-				!i ? "did you mean " : i < nr - 1 ? ", " : " or ",
-				closest[i]->name, i < nr - 1 ? "" : "?");
+	for (size_t i = 0; i < nr; i++)
+		strbuf_add(&hint, "%s\"%s\"%s", !i ? "did you mean " : i < nr - 1 ? ", " : " or ",
+			   closest[i], i < nr - 1 ? "" : "?");
 	return vcsctl_fail(VCSCTL_USAGE, "unknown command \"%.64s%s%.64s\"; %s", first,
-			   show_second ? " " : "", show_second ? second : "", hint);
+			   show_second ? " " : "", show_second ? second : "",
+			   hint.text ?: "see \"vcsctl help\"");
 }
 
-static int help_main(struct vcsctl *ctl, int argc, char **argv)
+static int help_main(struct vcsctl *ctl)
 {
-	const struct vcsctl_cmd *cmd;
-	const char *first, *second;
-
-	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_reject_extra_args(ctl, argc, argv, 2);
-	if (optind == argc) {
+	if (!ctl->nr_args) {
 		print_commands(stdout);
 		return VCSCTL_OK;
 	}
-	first = argv[optind];
-	second = argv[optind + 1] ?: "";
-	cmd = find_command(first, second) ?: find_command(first, "");
+	const char *first = ctl->args[0], *second = ctl->args[1] ?: "";
+	const struct vcsctl_cmd *cmd = find_command(first, second) ?: find_command(first, "");
+
 	if (cmd)
 		vcsctl_print_help(cmd, stdout);
 	else if (has_subcommands(first) && !*second)
@@ -173,73 +139,48 @@ const struct vcsctl_cmd cmd_help = {
 	.name = "help",
 	.args = "[COMMAND [SUBCOMMAND]]",
 	.summary = "show the arguments and options of a command",
-	.run = help_main,
+	.max_args = 2,
+	.main = help_main,
 };
-
-/* Run @cmd. @argv[0] is the last word of the command's name. */
-static int run_command(const struct vcsctl_cmd *cmd, int argc, char **argv)
-{
-	struct vcsctl ctl = { .cmd = cmd };
-	char progname[32];
-
-	/* getopt prefixes its error messages with this name. */
-	snprintf(progname, sizeof(progname), "vcsctl %s", cmd->name);
-	argv[0] = progname;
-	return cmd->run(&ctl, argc, argv);
-}
 
 static bool is_help_option(const char *arg)
 {
 	return !strcmp(arg, "-h") || !strcmp(arg, "--help");
 }
 
-/* Run a subcommand of the noun @argv[0]. @next is @argv[1], or "" if there is none. */
-static int run_subcommand(int argc, char **argv, const char *next)
+/* @argv does not include the program name. */
+static int dispatch(int argc, char **argv)
 {
-	bool has_subcommand = argc > 1 && *next != '-';
-	const struct vcsctl_cmd *cmd = find_command(argv[0], has_subcommand ? next : "list");
+	const char *word = argv[0], *next = argv[1] ?: "";
+	bool is_noun = has_subcommands(word), has_verb = is_noun && argc > 1 && *next != '-';
+	struct vcsctl ctl = {
+		.cmd = is_help_option(word) ? &cmd_help :
+		       find_command(word, has_verb ? next : is_noun ? "list" : ""),
+	};
 
-	if (is_help_option(next)) {
-		print_subcommands(argv[0], stdout);
+	if (is_noun && is_help_option(next)) {
+		print_subcommands(word, stdout);
 		return VCSCTL_OK;
 	}
-	if (cmd)
-		return run_command(cmd, argc - has_subcommand, argv + has_subcommand);
-	if (has_subcommand)
-		return fail_unknown_command(argv[0], next);
-	vcsctl_fail(VCSCTL_USAGE, "\"%s\" requires a subcommand", argv[0]);
-	print_subcommands(argv[0], stderr);
-	return VCSCTL_USAGE;
-}
+	if (ctl.cmd) {
+		argv[has_verb] = format("vcsctl %s", ctl.cmd->name);
+		return vcsctl_run(&ctl, argc - has_verb, argv + has_verb);
+	}
+	if (is_noun && !has_verb) {
+		vcsctl_fail(VCSCTL_USAGE, "\"%s\" requires a subcommand", word);
+		print_subcommands(word, stderr);
+		return VCSCTL_USAGE;
+	}
+	if (!strcmp(word, "--version")) {
+		const char *loaded = module_loaded_version();
 
-static void print_version(void)
-{
-	const char *loaded = module_loaded_version();
-
-	printf("vcsctl %s\nmodule %s\n", VCS_VERSION, *loaded ? loaded : "not loaded");
-}
-
-/* Find and run the command in @argv, which does not include the program name. */
-static int dispatch_command(int argc, char **argv)
-{
-	const struct vcsctl_cmd *cmd = find_command(argv[0], "");
-	const char *next = argv[1] ?: "";
-
-	if (cmd)
-		return run_command(cmd, argc, argv);
-	if (has_subcommands(argv[0]))
-		return run_subcommand(argc, argv, next);
-	if (is_help_option(argv[0]))
-		return run_command(&cmd_help, argc, argv);
-	if (!strcmp(argv[0], "--version")) {
-		print_version();
+		printf("vcsctl %s\nmodule %s\n", VCS_VERSION, *loaded ? loaded : "not loaded");
 		return VCSCTL_OK;
 	}
-	if (*argv[0] == '-')
+	if (*word == '-')
 		return vcsctl_fail(VCSCTL_USAGE,
-				   "\"%s\" must follow the command: vcsctl COMMAND %s",
-				   argv[0], argv[0]);
-	return fail_unknown_command(argv[0], next);
+				   "\"%s\" must follow the command: vcsctl COMMAND %s", word, word);
+	return fail_unknown_command(word, next);
 }
 
 int main(int argc, char **argv)
@@ -249,5 +190,5 @@ int main(int argc, char **argv)
 		return VCSCTL_USAGE;
 	}
 	vcsctl_detect_json_option(argc, argv);
-	return vcsctl_flush_stdout(dispatch_command(argc - 1, argv + 1));
+	return vcsctl_flush_stdout(dispatch(argc - 1, argv + 1));
 }

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Declarations shared by all vcsctl commands.
- *
- * Throughout vcsctl, a function that "returns an exit code" returns an enum vcsctl_exit, and has
- * already printed an error message unless the result is VCSCTL_OK.
  */
 #ifndef VCSCTL_H
 #define VCSCTL_H
@@ -13,41 +10,8 @@
 #include <string.h>
 #include "lib/sys/json.h"
 #include "lib/sys/table.h"
+#include "commands/commands.h"
 
-/* Exit codes, as documented in vcsctl(8). */
-enum vcsctl_exit {
-	VCSCTL_OK,
-	VCSCTL_ERROR,
-	VCSCTL_USAGE,
-	VCSCTL_UNKNOWN,		/* no such cluster or node */
-	VCSCTL_DENIED,
-	VCSCTL_TIMEOUT,
-	VCSCTL_INQUORATE,
-};
-
-struct vcsctl {
-	const struct vcsctl_cmd *cmd;
-	bool json;
-	struct vcs_client *client;	/* NULL until first used */
-	/* The cache of node names, which node_name.c maintains. */
-	struct node_directory *node_directories;
-};
-
-struct vcsctl_cmd {
-	const char *name;	/* one or two words, such as "status" or "fence list" */
-	const char *args;
-	const char *summary;
-	const char *options;	/* additional help text, or NULL */
-	int (*run)(struct vcsctl *ctl, int argc, char **argv);
-};
-
-#define HEADING(text)
-#define COMMAND(name)	extern const struct vcsctl_cmd name;
-#include "commands.def"
-#undef HEADING
-#undef COMMAND
-
-void vcsctl_print_help(const struct vcsctl_cmd *cmd, FILE *out);
 /*
  * Like getopt_long(), but handles --json and --help itself, and exits on errors. @options may be
  * NULL.
@@ -56,25 +20,6 @@ int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 		  const char *short_options, const struct option *options);
 /* Exit with a usage error if more than @max arguments follow the options. */
 void vcsctl_reject_extra_args(const struct vcsctl *ctl, int argc, char **argv, int max);
-/* Print a usage error and exit with VCSCTL_USAGE. */
-void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
-	__attribute__((noreturn, format(printf, 2, 3)));
-uint32_t vcsctl_parse_number(const struct vcsctl *ctl, const char *what,
-			     const char *text, uint32_t min, uint32_t max);
-
-/* Set SIG_IGN or SIG_DFL for all signals with which a user can end the command. */
-void vcsctl_set_termination_handler(void (*handler)(int));
-
-/*
- * Print an error on stderr and return @code. With --json, also print {"error": {"code": @code,
- * "message": ...}} on stdout.
- */
-int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
-/* Scan @argv for --json before parsing, so that all usage errors are also reported as JSON. */
-void vcsctl_detect_json_option(int argc, char **argv);
-/* Flush stdout. Returns @code, or VCSCTL_ERROR if @code is 0 and output was lost. */
-int vcsctl_flush_stdout(int code);
 /* Like vcsctl_fail(), for an error from libvcs. The exit code is derived from the errno. */
 int vcsctl_fail_error(const struct vcs_error *e);
 /* Replace the UAPI identifiers in a kernel error message with their vcsctl equivalents. */
@@ -99,7 +44,6 @@ void vcsctl_save_attr_text(enum vcs_attr attr, const char *text);
 const char *vcsctl_saved_attr_text(enum vcs_attr attr);
 /* Send the request. Returns an exit code. */
 int vcsctl_send_request(struct vcsctl *ctl);
-void vcsctl_print_json(const json_t *value);
 
 /*
  * Return the optional CLUSTER argument, which precedes @nr_other_args mandatory arguments, and
@@ -126,8 +70,6 @@ json_t *vcsctl_dump_raw(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluste
 			struct vcs_error *e);
 json_t *vcsctl_get_cluster_raw(struct vcsctl *ctl, const char *cluster, struct vcs_error *e);
 
-/* Exit with a usage error unless stdin is a terminal. */
-void vcsctl_require_terminal(const struct vcsctl *ctl);
 /* Read a line into @line and return it without surrounding whitespace, or NULL on EOF. */
 const char *vcsctl_prompt(const char *prompt, char *line, int len);
 /* Returns the fences of @nodeid (0 for all nodes) that have not reached the state "fenced". */

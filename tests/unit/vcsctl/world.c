@@ -320,7 +320,7 @@ int vcsctl(const struct vcsctl_cmd *cmd, const char *args, const char *input)
 	dup2(fileno(out), 1);
 	dup2(fileno(out), 2);
 	optind = 0;
-	code = cmd->run(&ctl, argc, argv);
+	code = vcsctl_run(&ctl, argc, argv);
 	fflush(stdout);
 	dup2(old_out, 1);
 	dup2(old_err, 2);
