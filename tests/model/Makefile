@@ -81,7 +81,8 @@ $(out)/dlm: $(filter-out %/module.o,$(call objects,tests/model/dlm/*.c \
 	$(out)/dlm.so
 $(out)/dlm: link_flags := -Wl,--wrap=vcs_listener_send
 $(out)/guestd: $(call objects,tests/model/guestd/*.c \
-	$(patsubst %,tools/vcs-guestd/%.c,guest_list message node reconcile)) | $(out)/guestd.so
+	$(patsubst %,tools/vcs-guestd/%.c,guest_list message node reconcile recovery schedule)) | \
+	$(out)/guestd.so
 $(out)/listeners $(out)/dlm $(out)/guestd: $(cluster)
 	$(CC) $(options) -rdynamic $(link_flags) -o $@ $^ -ldl
 
@@ -92,7 +93,7 @@ $(out)/dlm.so: $(dlm_module)
 $(out)/dlm.so: wrapped := plocks_init vcs_listener_send vcs_register_listener \
 	vcs_unregister_listener
 $(out)/guestd.so: $(call objects,tools/vcs-guestd/main.c tools/lib/sys/text.c)
-$(out)/guestd.so: wrapped := poll read write close clock_gettime time _exit node_init \
+$(out)/guestd.so: wrapped := read clock_gettime time _exit node_init \
 	node_recovery_start node_recovery_finish node_receive
 
 $(out)/%.so:

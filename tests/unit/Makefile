@@ -118,8 +118,8 @@ $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGet
 	virDomainMigrateToURI3 virGetLastError virGetLastErrorCode shared_mounts_find \
 	fsync fopen glob \
 	shared_fs_open_failed_locks store_read_file
-$(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mounts_find \
-	guestd_request node_name_read
+$(unit)/guestd/hook_test: mocked += clock_gettime usleep shared_mounts_find \
+	guestd_call node_name_read
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 
@@ -139,7 +139,8 @@ $(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
 	$(call run,CC,$(compile) $(test_flags))
 
 # scale_test.c counts the basic blocks that these files execute.
-counted := $(patsubst %,$(unit)/counted/vcs-guestd/%.o,guest_list node reconcile)
+counted := $(patsubst %,$(unit)/counted/vcs-guestd/%.o,guest_list node reconcile recovery \
+	schedule)
 $(unit)/guestd/scale_test: $(counted)
 $(counted): $(unit)/counted/%.o: $(here)/%.c | $(exported)
 	@mkdir -p $(@D)

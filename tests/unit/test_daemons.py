@@ -60,7 +60,7 @@ def bind_datagram_socket(address):
     ('vcs-watchdogd -h', 0, 'usage: vcs-watchdogd'),
     ('vcs-watchdogd x', 2, 'usage: vcs-watchdogd'),
     ('vcs-guestd -h', 0, 'usage: vcs-guestd'),
-    ('vcs-guestd --link eth1 --help', 0, 'ignoring the invalid link "eth1"'),
+    ('vcs-guestd --link eth1', 2, '"eth1": expected 0 to 3\nvcs-guestd: expected one cluster'),
     ('vcs-guestd', 2, 'expected one cluster name'),
     ('vcs-guestd --hook not-listed prepare', 0, ''),
     ('vcs-guestd --hook vcs-guestd-probe prepare', 1, 'vcs-hook-probe-ok'),

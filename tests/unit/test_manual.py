@@ -24,7 +24,8 @@ OPTIONS = [
     ('tools/lib/fence/conf_parse.c', r'strn?cmp\(key, "(\w+)', 'Fence configuration file',
      'vcs-fence.conf.5'),
     ('*_plugin/*.c', r'\nmodule_param\w*\((\w+)', 'Module parameters', None),
-    ('tools/vcs-*d/main.c', r'\{ "(?!help")([\w-]+)", \w+_argument', 'Daemon options', None),
+    ('tools/vcs-*d/main.c', r'\{ "(?!help")([\w-]+)", (?:\w+_argument|\'\w\', \.|0, \.)',
+     'Daemon options', None),
 ]
 
 

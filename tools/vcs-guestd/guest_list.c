@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The replicated guest list: applying messages, scheduling guests, and group recovery. */
+/* The replicated guest list: its index, and the effect of each message. */
 #include <string.h>
 #include "guest_list.h"
 
@@ -48,8 +48,6 @@ static void index_remove(struct guest_list *list, const struct guest *guest)
 
 void guest_list_index_names(struct guest_list *list)
 {
-	const struct guest *guest;
-
 	list->nr_names = 0;
 	for_each_guest(guest, list)
 		index_add(list, guest);
@@ -68,8 +66,6 @@ struct guest *guest_lookup(const struct guest_list *list, const char *name)
 
 struct host *host_lookup(const struct guest_list *list, uint32_t nodeid)
 {
-	const struct host *host;
-
 	for_each_host(host, list)
 		if (host->nodeid == nodeid)
 			return (struct host *)host;
@@ -81,6 +77,15 @@ uint64_t host_bit(const struct guest_list *list, uint32_t nodeid)
 	const struct host *host = host_lookup(list, nodeid);
 
 	return host ? 1ULL << (host - list->hosts) : 0;
+}
+
+unsigned int count_available_hosts(const struct guest_list *list)
+{
+	unsigned int nr = 0;
+
+	for_each_host(host, list)
+		nr += !*host->unavailable;
+	return nr;
 }
 
 bool guest_should_run(const struct guest *guest)
@@ -105,8 +110,7 @@ bool node_may_run_or_receive_guest(const struct guest *guest, uint32_t nodeid)
 	return !guest->peer && guest->state != GUEST_STOPPING;
 }
 
-static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state state,
-			    uint64_t time)
+void guest_set_state(struct guest *guest, uint32_t host, enum guest_state state, uint64_t time)
 {
 	/* Do not reset @since while the guest keeps running on the same host. */
 	if (host != guest->host || state < GUEST_RUNNING || guest->state < GUEST_RUNNING)
@@ -148,7 +152,6 @@ static bool apply_guest_discovered(struct guest_list *list, const struct guest_m
 {
 	bool has_gap = list->nr_names < list->nr_guests;
 	struct guest *guest = list->guests + (has_gap ? 0 : list->nr_guests);
-	const struct host *host;
 
 	/*
 	 * Ignore the message if any guest was removed after the sender's scan began. The scan may
@@ -172,10 +175,7 @@ static bool apply_guest_discovered(struct guest_list *list, const struct guest_m
 	strcpy(guest->name, msg->guest.name);
 	strcpy(guest->uuid, msg->guest.uuid);
 	index_add(list, guest);
-	/*
-	 * The guest may already be running, so each host must report whether it is running the
-	 * guest.
-	 */
+	/* The guest may already be running, so each host must report whether it runs it. */
 	for_each_host(host, list)
 		guest->unchecked |= 1ULL << (host - list->hosts);
 	return true;
@@ -185,8 +185,6 @@ static bool apply_guest_discovered(struct guest_list *list, const struct guest_m
 static void apply_host_status(struct guest_list *list, struct host *host,
 			      const struct guest_msg *msg)
 {
-	struct guest *guest;
-
 	host->capacity_mib = msg->host.capacity_mib;
 	host->draining = !!msg->host.draining;
 	host->storage_failed = !!msg->host.storage_failed;
@@ -320,7 +318,6 @@ static void apply_domain_state_msg(struct guest_list *list, struct guest *guest,
 bool guest_list_apply_msg(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg)
 {
 	uint64_t bit = host_bit(list, nodeid);
-	struct guest *guest;
 
 	if (!bit)
 		return false;
@@ -330,7 +327,9 @@ bool guest_list_apply_msg(struct guest_list *list, uint32_t nodeid, const struct
 	}
 	if (msg->kind == GMSG_DISCOVERED)
 		return apply_guest_discovered(list, msg);
-	guest = guest_lookup(list, msg->guest.name);
+
+	struct guest *guest = guest_lookup(list, msg->guest.name);
+
 	if (!guest)
 		return false;
 	switch (msg->kind) {
@@ -341,11 +340,9 @@ bool guest_list_apply_msg(struct guest_list *list, uint32_t nodeid, const struct
 		guest->removed = true;
 		return true;
 	case GMSG_START:
+		return apply_guest_start(guest, nodeid, msg->time);
 	case GMSG_CLAIM:
-		if (msg->kind == GMSG_START ? !apply_guest_start(guest, nodeid, msg->time) :
-		    !apply_guest_claim(guest, nodeid, bit, msg->time))
-			return false;
-		return true;
+		return apply_guest_claim(guest, nodeid, bit, msg->time);
 	}
 	if (msg->guest.seq != guest->seq)
 		return false;
@@ -360,16 +357,12 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 			    uint64_t time)
 {
 	struct host *host = host_lookup(list, nodeid);
-	struct guest *guest;
 
 	if (!host)
 		return;
 	for_each_guest(guest, list) {
 		guest_clear_host_references(guest, nodeid, host_bit(list, nodeid));
-		/*
-		 * Let all hosts try to start the guest again: the departed host may have caused the
-		 * earlier start failures.
-		 */
+		/* The departed host may have caused the failed starts, so let all hosts retry. */
 		guest->failed_on = 0;
 		if (guest->host != nodeid)
 			continue;
@@ -393,288 +386,4 @@ void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 	while (host < list->hosts + HOSTS_MAX - 1 && host->nodeid)
 		host++;
 	*host = (struct host){ .nodeid = nodeid, .unavailable = "vcs-guestd is starting" };
-}
-
-/* Scheduling. Stopped guests also get a host, on which they can be edited and started. */
-
-static void deduct_host_memory(struct guest_list *list, uint32_t nodeid, int64_t mib)
-{
-	const struct host *host = host_lookup(list, nodeid);
-
-	if (host)
-		list->free_mib[host - list->hosts] -= mib;
-}
-
-/* Deducts the memory that @guest occupies if @sign is 1, and gives it back if @sign is -1. */
-static void account_guest_memory(struct guest_list *list, const struct guest *guest, int64_t sign)
-{
-	if (guest->reserved)
-		deduct_host_memory(list, guest->host, sign * guest->memory_mib);
-	if (guest->peer)
-		deduct_host_memory(list, guest->peer, sign * guest->memory_mib);
-}
-
-/*
- * Picks a host for @guest. The first choice is guest.prefer, the second is the guest's current or
- * previous host, and the third is the host with the most free memory.
- */
-static uint32_t pick_best_host(const struct guest_list *list, const struct guest *guest,
-			       uint64_t excluded, int64_t need_mib)
-{
-	const int64_t *free_mib = list->free_mib;
-	uint32_t last = guest->host ?: guest->reason == MOVE_DISCOVERED ? guest->from : 0;
-	int i, best = -1;
-
-	for (i = 0; i < HOSTS_MAX; i++) {
-		const struct host *host = &list->hosts[i];
-
-		if (!host->nodeid || *host->unavailable || excluded >> i & 1 ||
-		    free_mib[i] < need_mib)
-			continue;
-		if (host->nodeid == guest->prefer)
-			return host->nodeid;
-		if (best < 0 || host->nodeid == last ||
-		    (list->hosts[best].nodeid != last && free_mib[i] > free_mib[best]))
-			best = i;
-	}
-	return best < 0 ? 0 : list->hosts[best].nodeid;
-}
-
-uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
-			 uint64_t excluded)
-{
-	return pick_best_host(list, guest, excluded, guest->memory_mib);
-}
-
-static bool guest_is_known_inactive(const struct guest *guest)
-{
-	return !guest->unchecked && !guest->peer &&
-	       guest->state <= GUEST_STOPPED && guest->state != GUEST_INCOMING;
-}
-
-/* Returns the value for guest.reason in case the scheduler moves the guest off its host. */
-static enum move_reason guest_move_reason(const struct guest_list *list, const struct guest *guest)
-{
-	const struct host *host = host_lookup(list, guest->host);
-
-	if (host && *host->unavailable)
-		return host->draining ? MOVE_DRAINED : MOVE_UNAVAILABLE;
-	return guest->failed_on & host_bit(list, guest->host) ? MOVE_START_FAILED : MOVE_NO_MEMORY;
-}
-
-static void guest_assign_host(struct guest_list *list, struct guest *guest, uint32_t host,
-			      uint64_t time)
-{
-	if (host == guest->host)
-		return;
-	if (guest->host) {
-		guest->reason = guest_move_reason(list, guest);
-		guest->from = guest->host;
-	}
-	guest_set_state(guest, host, host ? GUEST_ASSIGNED : GUEST_UNASSIGNED, time);
-}
-
-static bool guest_needs_placement(const struct guest *guest)
-{
-	return !guest->reserved && guest_is_known_inactive(guest) && guest_should_run(guest);
-}
-
-static void drop_unusable_reservation(const struct guest_list *list, struct guest *guest)
-{
-	if (guest_is_known_inactive(guest) &&
-	    (!guest_should_run(guest) || guest_move_reason(list, guest) != MOVE_NO_MEMORY))
-		guest->reserved = false;
-}
-
-static void schedule_runnable_guest(struct guest_list *list, struct guest *guest, uint64_t time)
-{
-	uint32_t host;
-
-	if (!guest_needs_placement(guest))
-		return;
-	host = guest_pick_host(list, guest, guest->failed_on);
-	if (!host)
-		return;
-	guest_assign_host(list, guest, host, time);
-	guest->reserved = true;
-	deduct_host_memory(list, host, guest->memory_mib);
-}
-
-static void assign_host_if_inactive(struct guest_list *list, struct guest *guest, uint64_t time)
-{
-	if (!guest_is_known_inactive(guest))
-		return;
-	enum move_reason reason = guest_move_reason(list, guest);
-
-	if (guest->host && reason == MOVE_NO_MEMORY)
-		return;
-	uint32_t host = pick_best_host(list, guest, guest->failed_on, INT64_MIN);
-
-	/* A guest in GUEST_STOPPED moves to another host only if its current host is draining. */
-	if (guest->state != GUEST_STOPPED || (host && reason == MOVE_DRAINED))
-		guest_assign_host(list, guest, host, time);
-}
-
-void schedule_guests(struct guest_list *list, uint64_t time)
-{
-	struct guest *guest;
-
-	for (int i = 0; i < HOSTS_MAX; i++)
-		list->free_mib[i] = list->hosts[i].capacity_mib;
-	for_each_guest(guest, list) {
-		drop_unusable_reservation(list, guest);
-		account_guest_memory(list, guest, 1);
-	}
-	/* Schedule guests that have a preferred host first, before other guests fill that host. */
-	for_each_guest(guest, list)
-		if (guest->prefer)
-			schedule_runnable_guest(list, guest, time);
-	for_each_guest(guest, list)
-		schedule_runnable_guest(list, guest, time);
-	list->nr_unplaced = 0;
-	for_each_guest(guest, list) {
-		assign_host_if_inactive(list, guest, time);
-		list->nr_unplaced += guest_needs_placement(guest);
-	}
-}
-
-/*
- * A second schedule_guests() would change nothing. So the change of one guest affects another only
- * if it frees memory while the other is unplaced. In that case, this returns false, and the caller
- * must schedule all guests.
- */
-static bool schedule_changed_guest(struct guest_list *list, const struct guest *before,
-				   struct guest *guest, uint64_t time)
-{
-	int64_t old_free_mib[HOSTS_MAX];
-
-	memcpy(old_free_mib, list->free_mib, sizeof(old_free_mib));
-	drop_unusable_reservation(list, guest);
-	account_guest_memory(list, before, -1);
-	account_guest_memory(list, guest, 1);
-	list->nr_unplaced -= guest_needs_placement(before);
-	for (int i = 0; list->nr_unplaced && i < HOSTS_MAX; i++)
-		if (list->free_mib[i] > old_free_mib[i])
-			return false;
-	if (*guest->name) {
-		schedule_runnable_guest(list, guest, time);
-		assign_host_if_inactive(list, guest, time);
-		list->nr_unplaced += guest_needs_placement(guest);
-	}
-	return true;
-}
-
-bool guest_list_apply_and_schedule(struct guest_list *list, uint32_t nodeid,
-				   const struct guest_msg *msg, struct slots *visited)
-{
-	bool names_guest = msg->kind != GMSG_HOST_STATUS;
-	struct guest *guest = names_guest ? guest_lookup(list, msg->guest.name) : NULL;
-	const struct guest before = guest ? *guest : (struct guest){};
-
-	*visited = (struct slots){};
-	if (!guest_list_apply_msg(list, nodeid, msg))
-		return false;
-	if (msg->kind == GMSG_DISCOVERED)
-		guest = guest_lookup(list, msg->guest.name);
-	if (guest && schedule_changed_guest(list, &before, guest, msg->time)) {
-		visited->first = guest - list->guests;
-		visited->end = visited->first + 1;
-	} else {
-		schedule_guests(list, msg->time);
-		visited->end = list->nr_guests;
-	}
-	return true;
-}
-
-/* Group recovery */
-
-#define SLOTS	(HOSTS_MAX + GUESTS_MAX)
-
-static void copy_nodeids(struct nodeids *list, const struct vcs_group_member *members, size_t nr)
-{
-	for (list->nr = 0; list->nr < nr && list->nr < 2 * HOSTS_MAX; list->nr++)
-		list->ids[list->nr] = members[list->nr].nodeid;
-}
-
-void recovery_start(struct recovery *rec, struct guest_list *list,
-		    const struct vcs_change *change)
-{
-	const struct vcs_group_member *m, *sender = change->members;
-
-	*rec = (struct recovery){ .number = change->id.seq, .slot = SLOTS };
-	for (m = change->members; m < change->members + change->nr_members; m++) {
-		if (m->joined)
-			rec->slot = 0;
-		if (m->joined && m->nodeid == change->local->nodeid)
-			rec->needs_sync = true;
-		if (!m->joined && (sender->joined || m->joined_seq < sender->joined_seq))
-			sender = m;
-	}
-	rec->sending = sender->nodeid == change->local->nodeid;
-	if (rec->needs_sync)
-		memset(list, 0, sizeof(*list));
-	copy_nodeids(&rec->members, change->members, change->nr_members);
-	copy_nodeids(&rec->left, change->left, change->nr_left);
-	copy_nodeids(&rec->failed, change->failed, change->nr_failed);
-}
-
-void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list,
-			     struct guest_msg *msg)
-{
-	*msg = (struct guest_msg){ .kind = GMSG_SYNC_END,
-				   .tag = rec->number,
-				   .number = list->removals };
-	for (; rec->slot < HOSTS_MAX + list->nr_guests; rec->slot++) {
-		if (rec->slot < HOSTS_MAX && list->hosts[rec->slot].nodeid) {
-			msg->kind = GMSG_SYNC_HOST;
-			msg->number = rec->slot;
-			msg->host = list->hosts[msg->number];
-			return;
-		}
-		if (rec->slot >= HOSTS_MAX && *list->guests[rec->slot - HOSTS_MAX].name) {
-			msg->kind = GMSG_SYNC_GUEST;
-			msg->number = rec->slot - HOSTS_MAX;
-			msg->guest = list->guests[msg->number];
-			return;
-		}
-	}
-}
-
-void recovery_advance_sync(struct recovery *rec, const struct guest_msg *msg)
-{
-	rec->slot++;
-	rec->sending = msg->kind != GMSG_SYNC_END;
-}
-
-bool recovery_receive_sync_msg(struct recovery *rec, struct guest_list *list,
-			       const struct guest_msg *msg)
-{
-	if (msg->tag != rec->number)
-		return false;
-	if (rec->needs_sync && msg->kind == GMSG_SYNC_HOST)
-		list->hosts[msg->number] = msg->host;
-	if (rec->needs_sync && msg->kind == GMSG_SYNC_GUEST) {
-		list->guests[msg->number] = msg->guest;
-		list->nr_guests = msg->number + 1;
-	}
-	if (rec->needs_sync && msg->kind == GMSG_SYNC_END)
-		list->removals = msg->number;
-	rec->time = msg->time;
-	return msg->kind == GMSG_SYNC_END;
-}
-
-void recovery_finish(struct recovery *rec, struct guest_list *list)
-{
-	size_t i;
-
-	guest_list_index_names(list);
-	/* Process departures first, because a node may rejoin within the same recovery. */
-	for (i = 0; i < rec->failed.nr; i++)
-		guest_list_remove_host(list, rec->failed.ids[i], MOVE_HOST_FAILED, rec->time);
-	for (i = 0; i < rec->left.nr; i++)
-		guest_list_remove_host(list, rec->left.ids[i], MOVE_HOST_LEFT, rec->time);
-	for (i = 0; i < rec->members.nr; i++)
-		guest_list_add_host(list, rec->members.ids[i]);
-	schedule_guests(list, rec->time);
-	rec->number = 0;
 }

@@ -28,7 +28,7 @@
 #define RESTARTS_MAX	3
 #define HEALTHY_S	600	/* guest uptime after which guest.crashes is reset */
 
-enum guest_state {
+enum guest_state : uint32_t {
 	GUEST_UNASSIGNED,
 	GUEST_ASSIGNED,		/* the host must define the guest from its guest file */
 	/* Like GUEST_ASSIGNED, but QEMU may already be running on the host. */
@@ -44,7 +44,7 @@ enum guest_state {
 };
 
 /* Why a guest left its previous host (the node in guest.from). */
-enum move_reason {
+enum move_reason : uint32_t {
 	/* The guest has not moved since it was discovered or last shut down. */
 	MOVE_DISCOVERED,
 	MOVE_HOST_FAILED,
@@ -68,14 +68,15 @@ struct guest {
 	uint32_t seq;			/* incremented when @host, @peer or @state changes */
 	/* Node IDs of the guest's host and of its migration target. 0 means none. */
 	uint32_t host, peer;
-	uint32_t state;
+	enum guest_state state;
 	uint32_t last_host;		/* last host on which the guest was defined, or 0 */
 	/*
 	 * Nonzero if the guest file is outdated because a JOB_SAVE has failed. The value is then
 	 * the disks_fingerprint() of the definition that could not be written.
 	 */
 	uint32_t unsaved;
-	uint32_t reason, from;
+	enum move_reason reason;
+	uint32_t from;
 	uint32_t prefer;
 	uint32_t memory_mib;
 	uint32_t crashes;
@@ -115,12 +116,13 @@ struct slots {
 	uint32_t first, end;
 };
 
+/* These define their pointer, which is const if @list is. */
 #define for_each_guest(guest, list) \
-	for (guest = (list)->guests; guest < (list)->guests + (list)->nr_guests; guest++) \
+	for (auto guest = (list)->guests; guest < (list)->guests + (list)->nr_guests; guest++) \
 		if (*guest->name)
 
 #define for_each_host(host, list) \
-	for (host = (list)->hosts; host < (list)->hosts + HOSTS_MAX; host++) \
+	for (auto host = (list)->hosts; host < (list)->hosts + HOSTS_MAX; host++) \
 		if (host->nodeid)
 
 /* The state of a domain in the local libvirt. */
@@ -179,7 +181,7 @@ struct guest_msg {
 	};
 };
 
-/* Returns true if @name is a valid guest name, which must also be usable as a file name. */
+/* A guest name must also be usable as a file name. */
 bool guest_name_is_valid(const char *name);
 
 /* Computes guest_list.by_name, for a list whose guests were not added by messages. */
@@ -189,8 +191,10 @@ void guest_list_index_names(struct guest_list *list);
 struct guest *guest_lookup(const struct guest_list *list, const char *name);
 struct host *host_lookup(const struct guest_list *list, uint32_t nodeid);
 uint64_t host_bit(const struct guest_list *list, uint32_t nodeid);
+unsigned int count_available_hosts(const struct guest_list *list);
 
 bool guest_should_run(const struct guest *guest);
+void guest_set_state(struct guest *guest, uint32_t host, enum guest_state state, uint64_t time);
 
 /* These return true if GMSG_START or GMSG_CLAIM, respectively, would be accepted from @nodeid. */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
@@ -202,6 +206,8 @@ bool guest_list_apply_msg(struct guest_list *list, uint32_t nodeid, const struct
 void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_reason reason,
 			    uint64_t time);
 void guest_list_add_host(struct guest_list *list, uint32_t nodeid);
+
+/* schedule.c */
 
 /* Returns the best host outside @excluded that has enough memory for @guest, or 0. */
 uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
@@ -216,7 +222,7 @@ bool guest_list_apply_and_schedule(struct guest_list *list, uint32_t nodeid,
 				   const struct guest_msg *msg, struct slots *visited);
 
 /*
- * In a recovery, the oldest member sends the guest list to the joining members, including restarted
+ * recovery.c: the oldest member sends the guest list to the joining members, including restarted
  * daemons. If all members are new, the list starts empty. A recovery can be aborted, so existing
  * members change their list only when the recovery finishes.
  */

@@ -12,7 +12,7 @@
 #define MAGIC		"ugv"
 #define PREFIX_SIZE	4
 
-_Static_assert(GMSG_SIZE <= VCS_GROUP_MESSAGE_MAX, "must fit into one group message");
+static_assert(GMSG_SIZE <= VCS_GROUP_MESSAGE_MAX, "must fit into one group message");
 
 /* One list of fields serves for both directions, so that they cannot disagree. */
 struct cursor {
@@ -84,7 +84,7 @@ static void transfer_guest(struct cursor *c, struct guest *guest)
 	c->invalid |= !guest_name_is_valid(guest->name);
 }
 
-_Static_assert(NAME_SIZE == 64 && UUID_SIZE == 40 && TEXT_SIZE == 320, "needs a new GMSG_VERSION");
+static_assert(NAME_SIZE == 64 && UUID_SIZE == 40 && TEXT_SIZE == 320, "needs a new GMSG_VERSION");
 
 static uint64_t max_number(enum guest_msg_kind kind)
 {

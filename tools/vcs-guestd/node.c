@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The control logic of vcs-guestd: turns events into jobs, messages and replies. */
 #include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include "lib/cluster/guestd_client.h"
+#include "lib/sys/array.h"
 #include "message.h"
 #include "node.h"
 
@@ -85,13 +83,13 @@ static void request_send_reply(struct node *node, struct request *req, enum repl
 	node->ops->reply(node, id, code, text);
 }
 
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 static void request_fail(struct node *node, struct request *req, const char *fmt, ...)
 {
 	char text[TEXT_SIZE];
 	va_list args;
 
-	va_start(args, fmt);
+	va_start(args);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
 	request_send_reply(node, req, REPLY_ERROR, text);
@@ -177,28 +175,6 @@ static void request_broadcast_or_reject(struct node *node, struct request *req)
 			     guest->name);
 	else if (msg_would_be_accepted(guest, nodeid, kind) && node_broadcast(node, &req->msg))
 		req->tag = req->msg.tag;
-}
-
-static void process_all_requests(struct node *node)
-{
-	struct request *req;
-
-	for (req = node->requests; req < node->requests + REQUESTS_MAX; req++)
-		if (req->id)
-			request_broadcast_or_reject(node, req);
-}
-
-static void request_reply_if_accepted(struct node *node, uint64_t tag, bool accepted)
-{
-	struct request *req;
-
-	for (req = node->requests; req < node->requests + REQUESTS_MAX; req++) {
-		if (!req->id || req->tag != tag)
-			continue;
-		req->tag = 0;
-		if (accepted)
-			request_send_reply(node, req, REPLY_OK, "");
-	}
 }
 
 /* Guest list changes */
@@ -301,7 +277,13 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	if (nodeid != node->self.nodeid || msg.tag != node->delivered_tag + 1)
 		return true;
 	node->delivered_tag++;
-	request_reply_if_accepted(node, msg.tag, accepted);
+	for_each_of(req, node->requests) {
+		if (!req->id || req->tag != msg.tag)
+			continue;
+		req->tag = 0;
+		if (accepted)
+			request_send_reply(node, req, REPLY_OK, "");
+	}
 	return true;
 }
 
@@ -310,32 +292,18 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 static bool has_failed_starts_to_retry(const struct node *node)
 {
 	uint64_t bit = host_bit(&node->list, node->self.nodeid);
-	const struct guest *guest;
 
-	for_each_guest(guest, &node->list) {
+	for_each_guest(guest, &node->list)
 		if ((guest->failed_on & bit) &&
 		    (!guest->host || node_is_host_or_migration_peer(node, guest)))
 			return true;
-	}
 	return false;
-}
-
-static unsigned int count_available_hosts(const struct guest_list *list)
-{
-	const struct host *host;
-	unsigned int nr = 0;
-
-	for_each_host(host, list)
-		nr += !*host->unavailable;
-	return nr;
 }
 
 static void apply_host_scan(struct node *node, const struct job *job)
 {
-	uint32_t i;
-
 	if (job->scan.storage_failed && !node->scan.storage_failed)
-		for (i = 0; i < node->list.nr_guests; i++)
+		for (uint32_t i = 0; i < node->list.nr_guests; i++)
 			node->locals[i].info_valid = false;
 	mark_all_guests_changed(node);
 	node->scan_running = false;
@@ -363,10 +331,7 @@ static void start_host_scan_if_due(struct node *node)
 	node->scan_removals = node->list.removals;
 }
 
-/*
- * Sends this host's status if it has changed. Returns true if the guest list already has the
- * current status.
- */
+/* Sends this host's status if it has changed. Returns true if the guest list has it already. */
 static bool publish_host_status(struct node *node)
 {
 	const struct host *host = host_lookup(&node->list, node->self.nodeid);
@@ -422,16 +387,12 @@ static void invalidate_domain_info(struct node *node, const struct guest *guest)
 
 void node_invalidate_domain_info(struct node *node, const char *name)
 {
-	const struct guest *guest = name ? guest_lookup(&node->list, name) : NULL;
+	const struct guest *guest = guest_lookup(&node->list, name);
 
-	if (guest) {
+	if (guest)
 		invalidate_domain_info(node, guest);
-		return;
-	}
-	if (!name)
-		for_each_guest(guest, &node->list)
-			invalidate_domain_info(node, guest);
-	node->next_scan_ms = 0;
+	else
+		node->next_scan_ms = 0;
 }
 
 void node_set_qemu_terminated(struct node *node, const char *name, bool terminated)
@@ -445,11 +406,11 @@ void node_set_qemu_terminated(struct node *node, const char *name, bool terminat
 
 void node_set_libvirt_error(struct node *node, const char *error)
 {
-	uint32_t i;
-
 	strcpy(node->libvirt, error);
-	node_invalidate_domain_info(node, NULL);
-	for (i = 0; i < node->list.nr_guests; i++)
+	node->next_scan_ms = 0;
+	for_each_guest(guest, &node->list)
+		invalidate_domain_info(node, guest);
+	for (uint32_t i = 0; i < node->list.nr_guests; i++)
 		node->locals[i].status.failed &= ~JOB_BIT(JOB_QUERY);
 }
 
@@ -679,7 +640,9 @@ int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time)
 	if (now_ms >= node->next_tick_ms)
 		tick(node);
 	send_guest_list_sync(node);
-	process_all_requests(node);
+	for_each_of(req, node->requests)
+		if (req->id)
+			request_broadcast_or_reject(node, req);
 	if (node->has_list)
 		start_host_scan_if_due(node);
 	/* Publish this host's capacity first, because messages about guests trigger scheduling. */
@@ -694,11 +657,9 @@ int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time)
 
 void node_start_drain(struct node *node, bool forced)
 {
-	uint32_t i;
-
 	node->self.draining = true;
 	node->self.forced |= forced;
-	for (i = 0; i < node->list.nr_guests; i++)
+	for (uint32_t i = 0; i < node->list.nr_guests; i++)
 		node->locals[i].status.migration_failed = 0;
 	mark_all_guests_changed(node);
 	node_request_rescan(node);
@@ -725,8 +686,6 @@ static bool guest_delays_drain(const struct node *node, const struct guest *gues
 
 const char *node_find_guest_blocking_drain(const struct node *node)
 {
-	const struct guest *guest;
-
 	for_each_guest(guest, &node->list)
 		if (guest_delays_drain(node, guest))
 			return guest->name;

@@ -142,11 +142,11 @@ void node_stop_for_recovery(struct node *node);
 void node_recovery_start(struct node *node, const struct vcs_change *change);
 void node_recovery_finish(struct node *node);
 /* Applies a group message. Returns false if guest_msg_decode() rejects the message. */
-bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len);
+[[nodiscard]] bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len);
 
 /* Records the result of a job that was started by node_ops.queue_job(). */
 void node_apply_job_result(struct node *node, const struct job *job);
-/* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
+/* Records that domain @name has changed in libvirt. */
 void node_invalidate_domain_info(struct node *node, const char *name);
 /*
  * Invalidates the cached state of domain @name, and records whether a signal has terminated its

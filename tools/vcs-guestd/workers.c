@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The worker threads. Each runs one job, and posts the result to the main thread. */
-#include <arpa/inet.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include <netdb.h>
 #include <sys/resource.h>
-#include <syslog.h>
 #include "lib/cluster/links.h"
-#include "lib/sys/log.h"
+#include "lib/sys/array.h"
 #include "guestd.h"
 
 /* The members of the group. Only the main thread accesses this array. */
@@ -19,80 +15,61 @@ void workers_set_members(const struct vcs_change *change)
 	memcpy(members, change->members, change->nr_members * sizeof(*members));
 }
 
-static void format_uri_address(char *text, uint32_t nodeid)
+static void format_uri_address(char *text, struct sockaddr_storage addr)
 {
-	const struct vcs_group_member *m = members;
 	char bare[INET6_ADDRSTRLEN] = "";
 
-	while (m < members + HOSTS_MAX - 1 && m->nodeid != nodeid)
-		m++;
-	if (m->addr.ss_family == AF_INET6) {
-		inet_ntop(AF_INET6, &((struct sockaddr_in6 *)&m->addr)->sin6_addr, bare,
-			  sizeof(bare));
-		sprintf(text, "[%s]", bare);
-	} else {
-		inet_ntop(AF_INET, &((struct sockaddr_in *)&m->addr)->sin_addr, text, sizeof(bare));
-	}
+	getnameinfo((struct sockaddr *)&addr, sizeof(addr), bare, sizeof(bare), NULL, 0,
+		    NI_NUMERICHOST);
+	sprintf(text, addr.ss_family == AF_INET6 ? "[%s]" : "%s", bare);
 }
 
-/*
- * Chooses the target's address for the migration data stream. Falls back to link 0 if the
- * configured link is missing or down, so that a link failure does not make a drain fail.
- */
-static void choose_migration_address(struct job_context *ctx)
+/* Falls back to link 0, so that the failure of a link does not make a drain fail. */
+static void choose_data_address(struct job_context *ctx)
 {
 	const struct node_links *self = NULL, *target = NULL;
-	struct cluster_links links = { 0 };
-	const struct link_addr *addr;
-	char bare[INET6_ADDRSTRLEN];
+	struct cluster_links links = {};
 	struct vcs_client *client;
 
-	strcpy(ctx->data_address, ctx->address);
-	if (!ctx->link)
-		return;
 	if (!vcs_client_open(&client, NULL) && cluster_links_update(&links, client, ctx->cluster)) {
 		self = cluster_links_find(&links, links.local_nodeid);
 		target = cluster_links_find(&links, ctx->job.target);
 	}
 	vcs_client_close(client);
-	if (!self || !target || !nodes_share_link(self, target, ctx->link) ||
-	    target->state[ctx->link] == VCS_LINK_DOWN) {
+	if (self && target && nodes_share_link(self, target, ctx->link) &&
+	    target->state[ctx->link] != VCS_LINK_DOWN)
+		format_uri_address(ctx->data_address, link_addr_to_sockaddr(&target->addr[ctx->link]));
+	else
 		log_text(LOG_WARNING, "link %u to node %u is missing or down; using link 0",
 			 ctx->link, ctx->job.target);
-		return;
-	}
-	addr = &target->addr[ctx->link];
-	sprintf(ctx->data_address, addr->family == AF_INET6 ? "[%s]" : "%s",
-		link_addr_text(addr, bare));
 }
 
-static bool job_needs_target_address(const struct job_context *ctx)
+static void *worker_main(void *arg)
 {
-	return ctx->job.kind == JOB_MIGRATE || ctx->job.kind == JOB_CHECK_MIGRATION;
-}
+	struct job_context *ctx = arg;
 
-static void *worker_main(void *ctx)
-{
-	/* Reset this thread's priority: libvirt may start ssh, which must not inherit nice -20. */
+	/* libvirt may start ssh, which must not inherit nice -20. */
 	setpriority(PRIO_PROCESS, 0, 0);
-	if (job_needs_target_address(ctx))
-		choose_migration_address(ctx);
+	strcpy(ctx->data_address, ctx->address);
+	if (ctx->job.target && ctx->link)
+		choose_data_address(ctx);
 	job_run(ctx);
 	threads_post_event(&(struct event){ .kind = EVENT_JOB_DONE, .ctx = ctx });
 	return NULL;
 }
 
-bool workers_start_job(const struct job_context *ctx)
+bool workers_start_job(const struct job_context *template, const struct job *job, int client)
 {
-	struct job_context *copy = malloc(sizeof(*copy));
+	struct job_context *ctx = or_abort(malloc(sizeof(*ctx)));
 
-	if (!copy)
-		return false;
-	*copy = *ctx;
-	if (job_needs_target_address(ctx))
-		format_uri_address(copy->address, ctx->job.target);
-	if (threads_spawn(worker_main, copy))
+	*ctx = *template;
+	ctx->job = *job;
+	ctx->client = client;
+	for_each_of(member, members)
+		if (job->target && member->nodeid == job->target)
+			format_uri_address(ctx->address, member->addr);
+	if (daemon_start_thread(worker_main, ctx))
 		return true;
-	free(copy);
+	free(ctx);
 	return false;
 }

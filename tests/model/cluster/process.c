@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,11 +14,9 @@
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/signalfd.h>
-#include <systemd/sd-daemon.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "lib/sys/log.h"
 #include "lib/sys/daemon.h"
 #include "process.h"
 
@@ -68,7 +65,6 @@ static void run_daemon_main(void *arg)
 
 	while (process->argv[argc])
 		argc++;
-	optind = 0;
 	process_exit(process, daemon_main(argc, process->argv));
 }
 
@@ -189,48 +185,10 @@ ssize_t __wrap_read(int fd, void *data, size_t len)
 	return len;
 }
 
-/* For writes, each file acts as an eventfd. */
-ssize_t __wrap_write(int fd, const void *data, size_t len)
-{
-	file_make_readable(fd_to_file(process_current(), fd));
-	return len;
-}
-
 int __wrap_close(int fd)
 {
 	release_file(&process_current()->files[fd - FIRST_FD]);
 	return 0;
-}
-
-struct poll_set {
-	const struct process *process;
-	struct pollfd *fds;
-	nfds_t nr;
-};
-
-static bool any_fd_is_readable(const void *arg)
-{
-	const struct poll_set *set = arg;
-	nfds_t i;
-
-	for (i = 0; i < set->nr; i++)
-		if (fd_is_readable(set->process, set->fds[i].fd))
-			return true;
-	return false;
-}
-
-int __wrap_poll(struct pollfd *fds, nfds_t nr, int ms)
-{
-	const struct poll_set set = { process_current(), fds, nr };
-	int found = 0;
-	nfds_t i;
-
-	task_await(any_fd_is_readable, &set, ms < 0 ? FOREVER : ms * MS);
-	for (i = 0; i < nr; i++) {
-		fds[i].revents = fd_is_readable(set.process, fds[i].fd) ? POLLIN : 0;
-		found += !!fds[i].revents;
-	}
-	return found;
 }
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *time)
@@ -246,9 +204,80 @@ time_t __wrap_time(time_t *unused)
 
 /* tools/lib */
 
-int daemon_open_signalfd(bool hangup)
+char **daemon_parse_args(const struct daemon *daemon, int argc, char **argv)
 {
-	return process_install_fd(&process_current()->signals);
+	process_current()->daemon = daemon;
+	return argv + 1;
+}
+
+void daemon_usage_error(const char *fmt, ...)
+{
+	model_fail("usage error: %s", fmt);
+}
+
+void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch))
+{
+	*watch = (struct watch){ .fd = fd, .ready = ready };
+	fd_to_file(process_current(), fd)->watch = watch;
+}
+
+static void on_signal(struct watch *watch)
+{
+	struct signalfd_siginfo info;
+
+	if (__wrap_read(watch->fd, &info, sizeof(info)) == sizeof(info))
+		process_current()->daemon->terminate(info.ssi_signo);
+}
+
+struct loop *daemon_start(void)
+{
+	struct process *process = process_current();
+
+	loop_watch(NULL, xcalloc(1, sizeof(struct watch)), process_install_fd(&process->signals),
+		   on_signal);
+	return NULL;
+}
+
+/* Like sd-event, lets the ready files take turns. Returns FILES_MAX if none is ready. */
+static unsigned int next_ready_file(const struct process *process)
+{
+	for (unsigned int i = 1; i <= FILES_MAX; i++) {
+		unsigned int at = (process->last_ready + i) % FILES_MAX;
+		const struct sim_file *file = process->files[at];
+
+		if (file && file->watch && file->queue)
+			return at;
+	}
+	return FILES_MAX;
+}
+
+static bool any_file_is_ready(const void *process)
+{
+	return next_ready_file(process) < FILES_MAX;
+}
+
+int daemon_run(void)
+{
+	struct process *process = process_current();
+
+	for (;;) {
+		int ms = process->daemon->work();
+
+		task_await(any_file_is_ready, process, ms < 0 ? FOREVER : ms * MS);
+		if (!any_file_is_ready(process))
+			continue;
+		process->last_ready = next_ready_file(process);
+
+		struct watch *watch = process->files[process->last_ready]->watch;
+
+		if (watch->ready)
+			watch->ready(watch);
+	}
+}
+
+void daemon_stop(int status)
+{
+	process_exit(process_current(), status);
 }
 
 void log_text(int priority, const char *fmt, ...)
@@ -262,18 +291,5 @@ void log_text(int priority, const char *fmt, ...)
 	model_log("node %u: %s: %s", process->node->nodeid, process->argv[0], process->last_log);
 }
 
-void daemon_init(const char *name, bool foreground) { }
-void notify_systemd_watchdog(uint64_t now_ms) { }
-void daemon_protect_from_starvation(void) { }
-
-/* libsystemd */
-
-int sd_notify(int unset_environment, const char *state)
-{
-	return 0;
-}
-
-int sd_notifyf(int unset_environment, const char *format, ...)
-{
-	return 0;
-}
+void daemon_ready(void) { }
+void daemon_set_status(const char *fmt, ...) { }

@@ -18,6 +18,7 @@
 struct sim_file {
 	struct datagram *queue;
 	void (*release)(struct sim_file *file);
+	struct watch *watch;
 };
 
 struct process {
@@ -27,6 +28,8 @@ struct process {
 	char *argv[6];
 	struct sim_file *files[FILES_MAX];
 	struct sim_file signals;
+	const struct daemon *daemon;
+	unsigned int last_ready;	/* index into @files */
 	void (*on_exit)(struct process *process);
 	bool exited;
 	int status;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The simulated vcs-guestd process. Each process loads its own copy of the daemon's main.c. The
- * decision logic (node.c, guest_list.c and reconcile.c) is linked into the model. This file
+ * decision logic (node.c and the files below it) is linked into the model. This file
  * replaces the other files of the daemon, and checks the guest lists after each group event.
  */
 #include <string.h>
@@ -61,12 +61,12 @@ static void handle_daemon_exit(struct process *process)
 	cluster_leave(m->base);
 }
 
-void daemon_start(struct sim_host *m)
+void daemon_spawn(struct sim_host *m)
 {
 	model_log("node %u: vcs-guestd starts", m->nodeid);
 	m->daemon_ms = 0;
 	m->event_pipe = xcalloc(1, sizeof(*m->event_pipe));
-	m->daemon = process_start(m->base, (char *[]){ "vcs-guestd", "-f", CLUSTER, NULL },
+	m->daemon = process_start(m->base, (char *[]){ "vcs-guestd", CLUSTER, NULL },
 				  handle_daemon_exit);
 	if (!m->libvirt_ms)
 		daemon_post_event(m, EVENT_LIBVIRT_STATUS, "");
@@ -157,7 +157,6 @@ static void check_guest_list(struct sim_host *m)
 {
 	const struct guest_list *list = &m->node->list;
 	unsigned int slot = (m->position.recovery * 64 + m->position.messages) % CHECKSUMS;
-	const struct guest *guest;
 
 	if (!is_same_message_position(checksums[slot].position, m->position)) {
 		checksums[slot].position = m->position;
@@ -270,9 +269,9 @@ int threads_open_event_pipe(void)
 	return process_install_fd(current_host()->event_pipe);
 }
 
-int server_open(void)
+bool server_open(struct loop *loop, struct node *node, const struct job_context *template)
 {
-	return process_install_fd(xcalloc(1, sizeof(struct sim_file)));
+	return true;
 }
 
 bool events_start(void)
@@ -286,5 +285,4 @@ int hook_run(const char *name, const char *operation)
 }
 
 void workers_set_members(const struct vcs_change *change) { }
-void server_dispatch(struct node *node, const struct job_context *ctx) { }
 void server_reply_with_job_result(struct node *node, const struct job_context *ctx) { }

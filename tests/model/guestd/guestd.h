@@ -126,7 +126,7 @@ uint64_t random_deadline_ms(void);
 	((condition) ? (void)0 : model_fail("%s:%d: %s", __FILE__, __LINE__, #condition))
 
 /* daemon.c */
-void daemon_start(struct sim_host *m);
+void daemon_spawn(struct sim_host *m);
 /* Kills the daemon, and restarts it after @ms. If @ms is 0, the daemon stays down. */
 void daemon_kill(struct sim_host *m, uint64_t ms);
 void daemon_clear_state(struct sim_host *m);

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Simulates the jobs of vcs-guestd, in place of tools/vcs-guestd/job.c. A job takes effect after a
+ * Simulates the jobs of vcs-guestd, in place of tools/vcs-guestd/virt. A job takes effect after a
  * random delay, and reports its result after a second random delay.
  */
 #include <stdlib.h>
 #include <string.h>
 #include "guestd.h"
 
-bool workers_start_job(const struct job_context *ctx)
+bool workers_start_job(const struct job_context *template, const struct job *job, int client)
 {
 	struct worker *worker = world.hosts[process_current()->node->nodeid - 1].workers;
 
 	while (worker->phase)
 		worker++;
-	*worker = (struct worker){ xcalloc(1, sizeof(*ctx)), WORKER_QUEUED, random_deadline_ms() };
-	*worker->ctx = *ctx;
+	*worker = (struct worker){
+		xcalloc(1, sizeof(*template)), WORKER_QUEUED, random_deadline_ms()
+	};
+	worker->ctx->job = *job;
 	return true;
 }
 

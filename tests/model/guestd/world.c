@@ -171,7 +171,7 @@ static void host_tick(struct sim_host *m)
 	if (!m->base->on)
 		return;
 	if (m->daemon_ms && world.now_ms >= m->daemon_ms)
-		daemon_start(m);
+		daemon_spawn(m);
 	virt_tick(m);
 	jobs_tick(m);
 }

@@ -6,7 +6,6 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/cluster/guestd_client.h"
@@ -14,7 +13,7 @@
 #include "vcs-guestd/guestd.h"
 #include "vcs-guestd/node.h"
 #include "vcs-guestd/guest_list.h"
-#include "vcs-guestd/storage.h"
+#include "vcs-guestd/virt/storage.h"
 #include "vcs-guestd/message.h"
 #include "test.h"
 
@@ -29,7 +28,6 @@ static struct guest *const web = node.list.guests;
 static struct guest_msg sent;	/* magic 0: no message is in flight */
 static bool group_is_stopped, next_request_fails;
 static void (*before_delivery)(void);
-static int connection[2];
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *time)
 {
@@ -41,12 +39,6 @@ int __wrap_usleep(useconds_t us)
 {
 	clock_ms += us / 1000;
 	return 0;
-}
-
-int __wrap_epoll_wait(int poller, struct epoll_event *events, int nr, int ms)
-{
-	events->data.fd = connection[1];
-	return 1;
 }
 
 void __wrap_shared_mounts_find(struct shared_mounts *shared, const char *cluster)
@@ -97,14 +89,16 @@ static const struct node_ops ops = {
 	.guest_changed = ignore_guest_change,
 };
 
-bool workers_start_job(const struct job_context *ctx)
+bool workers_start_job(const struct job_context *template, const struct job *job, int client)
 {
 	return false;
 }
 
-json_t *__wrap_guestd_request(const char *verb, const char *guest, unsigned int prefer)
+struct guestd_reply *__wrap_guestd_call(const char *verb, const char *guest, uint32_t prefer)
 {
-	char reply[1024];
+	static const struct job_context template = { .cluster = "alpha" };
+	char reply[4096];
+	int connection[2];
 	ssize_t len;
 
 	if (clock_ms < daemon_starts_ms || next_request_fails) {
@@ -114,7 +108,7 @@ json_t *__wrap_guestd_request(const char *verb, const char *guest, unsigned int 
 	rewind(stdin);
 	assert_false(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, connection));
 	dprintf(connection[0], "{\"command\": \"%s\", \"guest\": \"%s\"}", verb, guest);
-	server_dispatch(&node, &(struct job_context){ .cluster = "alpha" });
+	server_handle_request(&node, &template, connection[1]);
 	while ((len = read(connection[0], reply, sizeof(reply))) < 0) {
 		clock_ms += node_run_pending_work(&node, clock_ms, 0);
 		if (sent.tag && before_delivery)
@@ -124,7 +118,7 @@ json_t *__wrap_guestd_request(const char *verb, const char *guest, unsigned int 
 		sent.tag = 0;
 	}
 	close(connection[0]);
-	return json_loadb(reply, len, 0, NULL);
+	return guestd_reply_parse(json_loadb(reply, len, 0, NULL));
 }
 
 /* Provides the domain XML on standard input, as libvirt does. */
@@ -343,6 +337,40 @@ static void incoming_migration_is_allowed_only_for_running_guest(void **state)
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
+static void client_decodes_the_guest_list(void **state)
+{
+	*web = (struct guest){
+		.name = "web", .host = 1, .state = GUEST_RUNNING, .want_running = true, .prefer = 2,
+		.memory_mib = 64, .since = 5, .reason = MOVE_HOST_FAILED, .from = 3,
+		.error = "bad \xff byte",
+	};
+	strcpy(node.locals->status.error, web->error);
+	node.list.hosts[0].nodeid = 2;
+	node.list.hosts[1] = (struct host){ .nodeid = 1, .storage_failed = true };
+	node.list.free_mib[1] = -7;
+
+	auto_release(guestd_reply_free) struct guestd_reply *list = guestd_call("drain", "", 0);
+	const struct guestd_guest *guest = guestd_find_guest(list, "web");
+
+	assert_true(list->draining && !list->recovering && list->local_node == 1);
+	assert_true(guest->state == GUESTD_RUNNING && guest->host == 1 && guest->prefer == 2);
+	assert_true(guest->memory_mib == 64 && guest->since == 5 && guest->blocks_drain);
+	assert_string_equal(guest->placement_reason, "{node 3} failed");
+	assert_string_equal(guest->message, "bad ? byte");
+	assert_true(guestd_guest_has_failed(guest));
+	assert_true(list->hosts[0].nodeid == 1 && list->hosts[0].storage_failed);
+	assert_int_equal(list->hosts[0].free_mib, -7);
+	assert_false(guestd_add_missing_host(list, 2));
+	assert_true(guestd_add_missing_host(list, 3));
+	assert_int_equal(list->nr_hosts, 3);
+}
+
+static void incomplete_guest_list_is_an_error(void **state)
+{
+	assert_null(guestd_reply_parse(json_pack("{s:[]}", "guests")));
+	assert_int_equal(errno, EPROTO);
+}
+
 /* The managed guest "web" is assigned to node 1, and is stopped. */
 static int set_up(void **state)
 {
@@ -377,6 +405,8 @@ int main(void)
 		TEST(guest_may_start_on_its_assigned_host),
 		TEST(guest_with_unsafe_disks_may_migrate_but_not_boot),
 		TEST(errors_show_node_names),
+		TEST(client_decodes_the_guest_list),
+		TEST(incomplete_guest_list_is_an_error),
 		TEST(disk_check_is_not_skipped_if_daemon_restarts),
 		TEST(guest_destroyed_during_start_is_not_reported_as_failed),
 		TEST(start_is_refused_if_guest_belongs_to_another_host),

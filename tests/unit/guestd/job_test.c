@@ -14,9 +14,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "vcs-guestd/storage.h"
-#include "vcs-guestd/guestd.h"
-#include "vcs-guestd/virt.h"
+#include "vcs-guestd/virt/storage.h"
 #include "fixture.h"
 
 #define UUID	"11111111-1111-1111-1111-111111111111"
@@ -185,8 +183,6 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 
 int __wrap_glob(const char *pattern, int flags, void *on_error, glob_t *found)
 {
-	if (!strncmp(pattern, shared_dir, strlen(shared_dir)))
-		return __real_glob(pattern, flags, on_error, found);
 	if (fnmatch(pattern, "/sys/fs/gfs2/alpha:data", 0))
 		return GLOB_NOMATCH;
 	return __real_glob("/sys/fs/gfs2/alpha:data", flags | GLOB_NOCHECK, on_error, found);
@@ -1047,13 +1043,15 @@ static void firmware_state_is_found_where_libvirt_keeps_it(void **state)
 		  "/a/tpm2-00.permall" },
 		{ FIRMWARE_TPM, TPM("2.0", "<source type='file' path='/a'/>"), "/a" },
 	};
-	char xml[512], path[PATH_MAX];
+	char xml[512];
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		snprintf(xml, sizeof(xml), "<domain><name>web</name><uuid>U</uuid>%s</domain>",
 			 cases[i].elements);
-		firmware_find_local_file(&(struct shared_mounts){ 0 }, xml, cases[i].kind, path);
-		assert_string_equal(path, cases[i].path);
+
+		autofree char *path = firmware_path(xml, cases[i].kind);
+
+		assert_string_equal(path ?: "", cases[i].path);
 	}
 }
 

@@ -11,9 +11,7 @@
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "vcs-guestd/storage.h"
-#include "vcs-guestd/guestd.h"
-#include "vcs-guestd/virt.h"
+#include "vcs-guestd/virt/storage.h"
 #include "test.h"
 
 typeof(inotify_add_watch) __real_inotify_add_watch;
@@ -69,7 +67,7 @@ int __wrap_virEventRunDefaultImpl(void)
 	longjmp(in_event_loop, 1);
 }
 
-bool threads_spawn(void *(*run)(void *arg), void *arg)
+bool daemon_start_thread(void *(*run)(void *arg), void *arg)
 {
 	if (!setjmp(in_event_loop))
 		run(arg);
@@ -82,11 +80,10 @@ void threads_post_event(const struct event *event)
 	nr_reports++;
 }
 
-bool firmware_find_local_file(const struct shared_mounts *shared, const char *xml,
-			      enum firmware_kind kind, char *path)
+char *firmware_local_path(const struct shared_mounts *shared, const char *xml,
+			  enum firmware_kind kind)
 {
-	strcpy(path, "vars");
-	return kind == FIRMWARE_NVRAM;
+	return kind == FIRMWARE_NVRAM ? strdup("vars") : NULL;
 }
 
 static void advance_clock(unsigned int ms)

@@ -5,6 +5,7 @@
 #include <getopt.h>
 #include <limits.h>
 #include <malloc.h>
+#include <pthread.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -22,6 +23,7 @@
 #include "file.h"
 
 #define EXIT_USAGE	2
+#define STACK_SIZE	(512 << 10)	/* of a thread; small, because it is locked into RAM */
 #define OPTIONS_MAX	(DAEMON_OPTIONS_MAX + 2)
 
 static const struct daemon *self;
@@ -239,6 +241,19 @@ struct loop *daemon_start(void)
 	send_keepalive(&keepalive);
 	daemon_protect_from_starvation();
 	return loop;
+}
+
+bool daemon_start_thread(void *(*run)(void *arg), void *arg)
+{
+	pthread_attr_t attr;
+	pthread_t thread;
+
+	pthread_attr_init(&attr);
+	pthread_attr_setstacksize(&attr, STACK_SIZE);
+	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
+	errno = pthread_create(&thread, &attr, run, arg);
+	pthread_attr_destroy(&attr);
+	return !errno;
 }
 
 void daemon_ready(void)

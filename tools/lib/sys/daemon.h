@@ -53,6 +53,8 @@ void daemon_usage_error(const char *fmt, ...);
  * processes inherit the nice value, so they must set their own before running another program.
  */
 struct loop *daemon_start(void);
+/* Starts a detached thread with a small stack. Returns false with errno set. */
+[[nodiscard]] bool daemon_start_thread(void *(*run)(void *arg), void *arg);
 void daemon_ready(void);
 /* Sets the line that "systemctl status" shows. Does not block, and is cheap to repeat. */
 [[gnu::format(printf, 1, 2)]]

@@ -9,8 +9,6 @@
 #ifndef GUESTD_UPGRADE_H
 #define GUESTD_UPGRADE_H
 
-#include <stdbool.h>
-
 /* The guest's host keeps a copy of a converted guest file under this suffix. */
 #define UPGRADE_ORIGINAL_SUFFIX	".orig"
 
@@ -18,7 +16,7 @@
 bool upgrade_guest_file(char **text);
 /*
  * 0.5.0 required a guest's UEFI variables to be on GFS2. Returns a copy of @xml that names a local
- * file instead, or NULL if out of memory. @old_path is the file that @xml names.
+ * file instead, or NULL if @xml is invalid. @old_path is the file that @xml names.
  */
 [[nodiscard]] char *upgrade_nvram_path(const char *xml, const char *old_path);
 

@@ -3,25 +3,15 @@
  * The blocking operations on libvirt and GFS2, which run in worker threads. Each job opens its own
  * connection, because libvirtd serves only five concurrent calls per connection.
  */
-#include <errno.h>
-#include <glob.h>
-#include <limits.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
-#include <syslog.h>
-#include "lib/cluster/guestd_client.h"
-#include "lib/sys/log.h"
 #include "domain_xml.h"
-#include "guestd.h"
 #include "upgrade.h"
-#include "virt.h"
 
-#define URI_SIZE		256
 #define HOST_RESERVE_DIVISOR	10	/* 1/10 of the memory is reserved for the host */
 #define DRY_RUN_SCHEME		"vcs-dry-run"
 /* Number of times to try a migration dry run if migration_error_may_be_masked(). */
 #define DRY_RUN_ATTEMPTS	8
+#define INVALID_XML		"the guest's definition is not valid XML"
 
 struct worker {
 	const struct job_context *ctx;
@@ -42,12 +32,10 @@ static bool find_domain(struct worker *w)
 	if (!w->domain)
 		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN || set_virt_error(w->error);
 	virDomainGetUUIDString(w->domain, uuid);
-	if (w->job->kind == JOB_ADD) {
+	if (w->job->kind == JOB_ADD)
 		strcpy(w->guest->uuid, uuid);
-	} else if (strcmp(w->guest->uuid, uuid)) {
-		virDomainFree(w->domain);
-		w->domain = NULL;
-	}
+	else if (strcmp(w->guest->uuid, uuid))
+		virDomainFree(take_ptr(w->domain));
 	return true;
 }
 
@@ -86,14 +74,6 @@ static uint32_t domain_memory_mib(virDomainPtr domain)
 	return howmany(virDomainGetMaxMemory(domain), 1024);
 }
 
-static bool disks_are_on_failed_fs(struct worker *w, const char *xml)
-{
-	char ignored[TEXT_SIZE];
-
-	return w->job->storage_failed && !shared_mounts_probe(&w->shared, ignored) &&
-	       disks_use_failed_fs(&w->shared, xml);
-}
-
 /*
  * Returns true if the domain is paused for any reason, or has crashed. libvirt's reason code is
  * ignored, as the code remains VIR_DOMAIN_PAUSED_USER when a paused guest is migrated or dumped.
@@ -108,22 +88,19 @@ static bool domain_is_paused(virDomainPtr domain)
 
 static bool job_query_domain(struct worker *w)
 {
+	char ignored[TEXT_SIZE];
 	int state, reason;
-	char *xml;
+	autofree char *xml = virDomainGetState(w->domain, &state, &reason, 0) ? NULL :
+			     virDomainGetXMLDesc(w->domain, 0);
 
-	w->job->info.state = DOMAIN_ABSENT;
-	if (!w->domain)
-		return true;
-	xml = virDomainGetState(w->domain, &state, &reason, 0) ? NULL :
-	      virDomainGetXMLDesc(w->domain, 0);
 	if (!xml)
 		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN || set_virt_error(w->error);
 	w->job->info = (struct domain_info){
 		.state = to_domain_state(state, reason),
 		.memory_mib = domain_memory_mib(w->domain),
-		.disks_lost = disks_are_on_failed_fs(w, xml),
+		.disks_lost = w->job->storage_failed && !shared_mounts_probe(&w->shared, ignored) &&
+			      disks_use_failed_fs(&w->shared, xml),
 	};
-	free(xml);
 	return true;
 }
 
@@ -137,50 +114,30 @@ static bool define_domain(struct worker *w, const char *xml)
 	virDomainPtr domain = xml ? virDomainDefineXML(w->libvirt, xml) : NULL;
 
 	if (!domain)
-		return xml ? set_virt_error(w->error) : set_error(w->error, "out of memory");
+		return xml ? set_virt_error(w->error) : set_error(w->error, INVALID_XML);
 	if (w->domain)
 		virDomainFree(w->domain);
 	w->domain = domain;
-	store_fsync_libvirt_dir();
+	/* libvirt does not sync the definition. */
+	file_sync(VIRT_CONFIG_DIR);
 	return true;
 }
 
 static bool define_domain_with_live_images(struct worker *w, const char *xml, const char *live)
 {
-	char *merged = disks_merge_from_live_xml(xml, live, false);
-	bool done = define_domain(w, merged);
+	autofree char *merged = disks_merge_from_live_xml(xml, live, false);
 
-	free(merged);
-	return done;
+	return define_domain(w, merged);
 }
 
 /* The persistent and live XML definitions of a guest. */
 struct definitions {
-	char *persistent;
+	const char *persistent;
 	/* The XML of the running domain, or the same text as @persistent if @running is false. */
-	char *live;
+	const char *live;
 	bool running;
 	struct timespec time;	/* coarse wall-clock time just before @live was read */
 };
-
-static bool read_domain_definitions(struct worker *w, struct definitions *xml)
-{
-	char *id;
-
-	xml->persistent = get_persistent_xml(w->domain);
-	clock_gettime(CLOCK_REALTIME_COARSE, &xml->time);
-	xml->live = xml->persistent ? virDomainGetXMLDesc(w->domain, VIR_DOMAIN_XML_SECURE) : NULL;
-	if (!xml->live)
-		return set_virt_error(w->error);
-	id = xml_parse_and_query(xml->live, "/domain/@id");
-	xml->running = id;
-	free(id);
-	if (!xml->running) {
-		free(xml->persistent);
-		xml->persistent = strdup(xml->live);
-	}
-	return xml->persistent || set_error(w->error, "out of memory");
-}
 
 /*
  * Checks that the guest can fail over safely, both with its live XML and with @next, the XML that
@@ -233,12 +190,12 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 	uint32_t fingerprint = disks_fingerprint(next);
 	bool is_new = w->job->kind == JOB_ADD, changed;
 	struct guest *guest = w->guest;
-	char directory[PATH_MAX];
+	autofree char *directory = store_get_directory(&w->shared, root, guest->name, is_new,
+						       w->error);
 
-	guest->unsaved = fingerprint;
-	if (!store_get_directory(&w->shared, root, guest->name, is_new, directory, w->error))
+	guest->unsaved = directory ? 0 : fingerprint;
+	if (!directory)
 		return;
-	guest->unsaved = 0;
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
 		/*
 		 * The firmware copy on GFS2 is stale. To block a failover, set guest->unsaved to a
@@ -251,10 +208,7 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 			return;
 	}
 	changed = !store_guest_file_is_current(directory, guest, next);
-	/*
-	 * Set the image mtimes first, so that the fsync in store_write_guest_file() commits the
-	 * mtimes too.
-	 */
+	/* Set the mtimes first, so that the fsync in store_write_guest_file() commits them. */
 	if (xml->running)
 		images_update_mtimes(xml->live, &xml->time, changed);
 	if (!changed || store_write_guest_file(directory, guest, next, is_new, w->error) || is_new)
@@ -267,40 +221,45 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
  * Writes the guest's XML definition to its guest file. For a guest that is already managed, the
  * file is written even if the safety checks fail, so that a failover uses the current disk list.
  */
-static void save_domain_definitions(struct worker *w, const struct definitions *xml)
-{
-	char *next = disks_merge_from_live_xml(xml->persistent, xml->live, true);
-	bool is_managed = w->job->kind != JOB_ADD, is_safe;
-	const char *root;
-
-	if (!next) {
-		set_error(w->error, "out of memory");
-		return;
-	}
-	if (is_managed && domain_is_paused(w->domain))
-		lock_paused_guest_images(w->job->slot, xml->live);
-	is_safe = check_can_fail_over(w, xml, next, &root);
-	if (is_managed) {
-		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, xml->live);
-		write_guest_files(w, xml, next, root);
-		update_persistent_disks(w, xml);
-	} else if (is_safe && images_check_exclusive(&w->shared, w->guest->name, next, w->error) &&
-		   update_persistent_disks(w, xml)) {
-		write_guest_files(w, xml, next, root);
-	}
-	free(next);
-}
-
 static bool job_save_definition(struct worker *w)
 {
-	struct definitions xml = { 0 };
+	autofree char *persistent = get_persistent_xml(w->domain);
+	bool is_managed = w->job->kind != JOB_ADD;
+	struct definitions xml;
 
-	if (read_domain_definitions(w, &xml)) {
-		w->guest->memory_mib = domain_memory_mib(w->domain);
-		save_domain_definitions(w, &xml);
+	clock_gettime(CLOCK_REALTIME_COARSE, &xml.time);
+
+	autofree char *live = persistent ? virDomainGetXMLDesc(w->domain, VIR_DOMAIN_XML_SECURE) :
+					   NULL;
+
+	if (!live)
+		return set_virt_error(w->error);
+
+	autofree char *id = xml_parse_and_query(live, "/domain/@id");
+
+	xml.running = id;
+	xml.live = live;
+	xml.persistent = xml.running ? persistent : live;
+	w->guest->memory_mib = domain_memory_mib(w->domain);
+
+	autofree char *next = disks_merge_from_live_xml(xml.persistent, live, true);
+	const char *root;
+
+	if (!next)
+		return set_error(w->error, INVALID_XML);
+	if (is_managed && domain_is_paused(w->domain))
+		lock_paused_guest_images(w->job->slot, live);
+
+	bool is_safe = check_can_fail_over(w, &xml, next, &root);
+
+	if (is_managed) {
+		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, live);
+		write_guest_files(w, &xml, next, root);
+		update_persistent_disks(w, &xml);
+	} else if (is_safe && images_check_exclusive(&w->shared, w->guest->name, next, w->error) &&
+		   update_persistent_disks(w, &xml)) {
+		write_guest_files(w, &xml, next, root);
 	}
-	free(xml.persistent);
-	free(xml.live);
 	return !*w->error;
 }
 
@@ -319,21 +278,23 @@ static bool job_add_guest(struct worker *w)
 	return true;
 }
 
-/*
- * Restores a firmware file from GFS2. The domain XML is read again, because libvirt may have filled
- * in the file's local path when the domain was defined.
- */
+static char *get_store_directory(struct worker *w)
+{
+	return store_get_directory(&w->shared, NULL, w->guest->name, false, w->error);
+}
+
+/* The XML is read again, because libvirt may have filled in the path when it defined the domain. */
 static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool overwrite)
 {
-	char directory[PATH_MAX], *xml = virDomainGetXMLDesc(w->domain, 0);
-	bool done;
+	autofree char *xml = virDomainGetXMLDesc(w->domain, 0);
 
 	if (!xml)
 		return set_virt_error(w->error);
-	done = store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
+
+	autofree char *directory = get_store_directory(w);
+
+	return directory &&
 	       firmware_restore(&w->shared, directory, w->guest, xml, kind, overwrite, w->error);
-	free(xml);
-	return done;
 }
 
 /*
@@ -352,16 +313,12 @@ static bool restore_nvram_if_paused(struct worker *w)
 /* Defines a running guest in libvirt from @xml, but with the disk images that QEMU is using. */
 static bool define_running_guest(struct worker *w, const char *xml)
 {
-	char *live =
+	autofree char *live =
 		virDomainGetXMLDesc(w->domain, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
-	bool done;
 
 	*w->error = '\0';
-	if (!live)
-		return set_virt_error(w->error);
-	done = define_domain_with_live_images(w, xml ?: live, live);
-	free(live);
-	return done;
+	return live ? define_domain_with_live_images(w, xml ?: live, live) :
+		      set_virt_error(w->error);
 }
 
 static bool matches_disk_fingerprint(const struct guest *guest, const char *xml)
@@ -378,14 +335,12 @@ static bool reject_stale_guest_file(struct worker *w, const char *file, const st
 	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
 	return set_error(w->error,
-			 "the guest's previous host did not save its current disk configuration or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
+			 "the guest's previous host did not save its current disk configuration or firmware state: bring that host back, or " SEE_STALE_DISKS);
 }
 
 static bool define_stopped_guest(struct worker *w, const char *xml, const char *file,
 				 const struct guest *header, bool is_last)
 {
-	char directory[PATH_MAX];
-
 	if (!xml)
 		return reject_stale_guest_file(w, file, header);
 	/* Fail if @file records a block job and @xml still has the images from before that job. */
@@ -404,13 +359,15 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 		if (virDomainManagedSaveRemove(w->domain, 0))
 			return set_virt_error(w->error);
 	}
+	if (header->want_running)
+		return true;
 	/*
 	 * Record this host in the guest file, so that the guest's previous host discards its
 	 * outdated managed save image if the guest moves back there.
 	 */
-	return header->want_running ||
-	       (store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
-		store_write_guest_file(directory, w->guest, xml, false, w->error));
+	autofree char *directory = get_store_directory(w);
+
+	return directory && store_write_guest_file(directory, w->guest, xml, false, w->error);
 }
 
 /*
@@ -423,17 +380,13 @@ static bool xml_has_current_disks(const struct guest *guest, const struct guest 
 	return xml && matches_disk_fingerprint(guest, xml) && matches_disk_fingerprint(header, xml);
 }
 
-/*
- * Chooses the XML from which a new host defines the guest. The XML must list the current disks. The
- * guest file @file is preferred. The local libvirt definition @own is the fallback, but only if the
- * guest is @running on this host. Returns NULL if neither qualifies.
- */
-static const char *choose_domain_xml(const struct guest *guest, const struct guest *header,
-				     const char *file, const char *own, bool running)
+/* Returns the guest file @file if it lists the current disks, or else @fallback if that does. */
+static const char *first_current_xml(const struct guest *guest, const struct guest *header,
+				     const char *file, const char *fallback)
 {
 	if (xml_has_current_disks(guest, header, file))
 		return file;
-	return running && xml_has_current_disks(guest, header, own) ? own : NULL;
+	return xml_has_current_disks(guest, header, fallback) ? fallback : NULL;
 }
 
 /*
@@ -457,23 +410,16 @@ static bool last_host_switched_images(struct worker *w, const char *file,
  */
 static bool recover_libvirt_temp_definition(struct worker *w, char **own)
 {
-	char path[PATH_MAX], *xml, *uuid;
-	bool done = true;
+	autofree char *path = format(VIRT_CONFIG_DIR "/%s.xml.new", w->guest->name);
+	autofree char *xml = store_read_file(path, &(struct stat){});
+	autofree char *uuid = xml ? xml_parse_and_query(xml, "/domain/uuid") : NULL;
 
-	snprintf(path, sizeof(path), VIRT_CONFIG_DIR "/%s.xml.new", w->guest->name);
-	xml = store_read_file(path, &(struct stat){ 0 });
-	uuid = xml ? xml_parse_and_query(xml, "/domain/uuid") : NULL;
-	if (uuid && !strcmp(uuid, w->guest->uuid)) {
-		log_text(LOG_WARNING, "%s: recovering its latest definition from %s",
-			 w->guest->name, path);
-		done = define_domain(w, xml);
-		free(*own);
-		*own = xml;
-	} else {
-		free(xml);
-	}
-	free(uuid);
-	return done;
+	if (!uuid || strcmp(uuid, w->guest->uuid))
+		return true;
+	log_text(LOG_WARNING, "%s: recovering its latest definition from %s", w->guest->name, path);
+	free(*own);
+	*own = take_ptr(xml);
+	return define_domain(w, *own);
 }
 
 /*
@@ -483,18 +429,21 @@ static bool recover_libvirt_temp_definition(struct worker *w, char **own)
  */
 static bool upgrade_uefi_guest(struct worker *w, char **xml, bool is_defined)
 {
-	char nvram[PATH_MAX], directory[PATH_MAX];
+	autofree char *nvram = firmware_path(*xml, FIRMWARE_NVRAM);
 
-	if (firmware_find_local_file(&w->shared, *xml, FIRMWARE_NVRAM, nvram) || !*nvram ||
+	if (!nvram || !shared_mount_point_of(&w->shared, nvram) ||
 	    shared_mount_point_of(&w->shared, VIRT_NVRAM_DIR))
 		return true;
-	if (!store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) ||
-	    !firmware_import_nvram(nvram, directory, w->guest, w->error))
+
+	autofree char *directory = get_store_directory(w);
+
+	if (!directory || !firmware_import_nvram(nvram, directory, w->guest, w->error))
 		return false;
+
 	char *upgraded = upgrade_nvram_path(*xml, nvram);
 
 	if (!upgraded)
-		return set_error(w->error, "out of memory");
+		return set_error(w->error, INVALID_XML);
 	log_text(LOG_NOTICE, "%s: copying its UEFI variables from %s to local storage",
 		 w->guest->name, nvram);
 	free(*xml);
@@ -505,36 +454,34 @@ static bool upgrade_uefi_guest(struct worker *w, char **xml, bool is_defined)
 /* Defines the guest in the local libvirt. Fails if the only definition has stale disks. */
 static bool job_define_guest(struct worker *w)
 {
-	struct guest header = { 0 };
+	struct guest header = {};
 	bool is_old = false;
-	char *file = store_read_guest_file(&w->shared, w->guest->name, &header, &is_old, w->error);
-	char *own = w->domain ? get_persistent_xml(w->domain) : NULL;
+	autofree char *file = store_read_guest_file(&w->shared, w->guest->name, &header, &is_old,
+						    w->error);
+	autofree char *own = w->domain ? get_persistent_xml(w->domain) : NULL;
 	/* On the guest's last host, libvirt's definition is at least as new as the guest file. */
 	bool is_last = own && (w->guest->last_host ?: header.host) == w->guest->host;
-	bool running = own && virDomainIsActive(w->domain);
-	const char *xml;
-	bool done;
 
-	if (is_old && !is_last && !running && !upgrade_uefi_guest(w, &file, false)) {
-		free(file);
-		file = NULL;
-	}
-	if (!is_last && !running && last_host_switched_images(w, file, &header))
-		w->guest->unsaved = make_mismatching_fingerprint(file);
-	xml = is_last ? own : choose_domain_xml(w->guest, &header, file, own, running);
 	if (w->domain && !own)
-		done = set_virt_error(w->error);
-	else if (running)
-		done = define_running_guest(w, xml) && (is_last || restore_nvram_if_paused(w));
-	else if (is_last)
-		done = file && recover_libvirt_temp_definition(w, &own) &&
+		return set_virt_error(w->error);
+	if (own && virDomainIsActive(w->domain)) {
+		if (is_last)
+			return define_running_guest(w, own);
+		return define_running_guest(w, first_current_xml(w->guest, &header, file, own)) &&
+		       restore_nvram_if_paused(w);
+	}
+	if (!file)
+		return false;
+	if (is_last)
+		return recover_libvirt_temp_definition(w, &own) &&
 		       (!is_old || upgrade_uefi_guest(w, &own, true)) &&
 		       define_stopped_guest(w, own, file, &header, true);
-	else
-		done = file && define_stopped_guest(w, xml, file, &header, false);
-	free(file);
-	free(own);
-	return done;
+	if (is_old && !upgrade_uefi_guest(w, &file, false))
+		return false;
+	if (last_host_switched_images(w, file, &header))
+		w->guest->unsaved = make_mismatching_fingerprint(file);
+	return define_stopped_guest(w, first_current_xml(w->guest, &header, file, NULL), file,
+				    &header, false);
 }
 
 /*
@@ -543,12 +490,11 @@ static bool job_define_guest(struct worker *w)
  */
 static bool job_start_guest(struct worker *w)
 {
-	char *xml = get_persistent_xml(w->domain);
+	autofree char *xml = get_persistent_xml(w->domain);
 
 	if (!xml || (images_check_before_boot(&w->shared, w->guest->name, xml, w->error) &&
 		     virDomainCreate(w->domain)))
 		set_virt_error(w->error);
-	free(xml);
 	return !*w->error;
 }
 
@@ -556,13 +502,11 @@ static bool job_start_guest(struct worker *w)
 static bool migrate_domain(struct worker *w, const char *scheme)
 {
 	const struct job_context *ctx = w->ctx;
-	virTypedParameter data = { VIR_MIGRATE_PARAM_URI, VIR_TYPED_PARAM_STRING, { 0 } };
-	char uri[URI_SIZE], data_uri[URI_SIZE];
-
-	snprintf(uri, sizeof(uri), "%s://%s/system", ctx->scheme, ctx->address);
+	autofree char *uri = format("%s://%s/system", ctx->scheme, ctx->address);
 	/* Pass the address explicitly; otherwise libvirt would connect to the target's hostname. */
-	snprintf(data_uri, sizeof(data_uri), "%s://%s", scheme, ctx->data_address);
-	data.value.s = data_uri;
+	autofree char *data_uri = format("%s://%s", scheme, ctx->data_address);
+	virTypedParameter data = { VIR_MIGRATE_PARAM_URI, VIR_TYPED_PARAM_STRING, { .s = data_uri } };
+
 	return !virDomainMigrateToURI3(w->domain, uri, &data, 1,
 				       VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER |
 				       VIR_MIGRATE_PERSIST_DEST | VIR_MIGRATE_AUTO_CONVERGE) ||
@@ -605,10 +549,8 @@ static bool job_check_migration(struct worker *w)
 
 static bool host_scan_has_guest(const struct host_scan *scan, const char *name)
 {
-	size_t i;
-
-	for (i = 0; i < scan->nr_files; i++)
-		if (!strcmp(scan->files[i].name, name))
+	for_each_in(file, scan->files, scan->nr_files)
+		if (!strcmp(file->name, name))
 			return true;
 	return false;
 }
@@ -616,8 +558,8 @@ static bool host_scan_has_guest(const struct host_scan *scan, const char *name)
 /* If the unmanaged @domain has a disk on GFS2, appends its name to the list scan.unmanaged. */
 static void record_unmanaged_guest(struct worker *w, virDomainPtr domain)
 {
-	char *xml = virDomainGetXMLDesc(domain, 0), *names = w->job->scan.unmanaged;
-	char ignored[TEXT_SIZE];
+	autofree char *xml = virDomainGetXMLDesc(domain, 0);
+	char *names = w->job->scan.unmanaged, ignored[TEXT_SIZE];
 	const char *root = NULL;
 	size_t len = strlen(names);
 
@@ -626,7 +568,6 @@ static void record_unmanaged_guest(struct worker *w, virDomainPtr domain)
 	if (root)
 		snprintf(names + len, TEXT_SIZE - len, "%s%s", len ? ", " : "",
 			 virDomainGetName(domain));
-	free(xml);
 }
 
 /*
@@ -636,17 +577,16 @@ static void record_unmanaged_guest(struct worker *w, virDomainPtr domain)
 static bool measure_memory_capacity(struct worker *w)
 {
 	struct host_scan *scan = &w->job->scan;
-	virDomainPtr *domains;
+	autofree virDomainPtr *domains = NULL;
 	virNodeInfo info;
-	int64_t mib;
-	int nr;
+	int nr = virNodeGetInfo(w->libvirt, &info) ? -1 :
+		 virConnectListAllDomains(w->libvirt, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
 
-	if (virNodeGetInfo(w->libvirt, &info))
-		return set_virt_error(w->error);
-	nr = virConnectListAllDomains(w->libvirt, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
 	if (nr < 0)
 		return set_virt_error(w->error);
-	mib = (info.memory - info.memory / HOST_RESERVE_DIVISOR) / 1024;
+
+	int64_t mib = (info.memory - info.memory / HOST_RESERVE_DIVISOR) / 1024;
+
 	while (nr--) {
 		if (!host_scan_has_guest(scan, virDomainGetName(domains[nr]))) {
 			mib -= domain_memory_mib(domains[nr]);
@@ -657,25 +597,11 @@ static bool measure_memory_capacity(struct worker *w)
 		}
 		virDomainFree(domains[nr]);
 	}
-	free(domains);
 	scan->capacity_mib = MAX(mib, 0);
 	return true;
 }
 
-static uint32_t count_members(const char *cluster)
-{
-	char pattern[PATH_MAX];
-	glob_t nodes = { 0 };
-	uint32_t nr;
-
-	snprintf(pattern, sizeof(pattern), "/sys/cluster/%s/nodes/*", cluster);
-	glob(pattern, 0, NULL, &nodes);
-	nr = nodes.gl_pathc;
-	globfree(&nodes);
-	return nr;
-}
-
-static bool run_domain_job(struct worker *w)
+static bool run_libvirt_job(struct worker *w)
 {
 	/*
 	 * Keep the firmware state when undefining. Undefining fails if the domain has snapshots.
@@ -684,9 +610,22 @@ static bool run_domain_job(struct worker *w)
 	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE |
 				  VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;
 
+	w->libvirt = virConnectOpen(VIRT_URI);
+	if (!w->libvirt)
+		return set_virt_error(w->error);
+	if (w->job->kind == JOB_SCAN)
+		return measure_memory_capacity(w);
+	if (!find_domain(w))
+		return false;
+	if (w->job->kind == JOB_DEFINE)
+		return job_define_guest(w);
+	if (w->job->kind == JOB_ADD)
+		return job_add_guest(w);
 	if (!w->domain)
 		return true;
 	switch (w->job->kind) {
+	case JOB_QUERY:
+		return job_query_domain(w);
 	case JOB_SAVE:
 		return job_save_definition(w);
 	case JOB_MIGRATE:
@@ -704,38 +643,17 @@ static bool run_domain_job(struct worker *w)
 	}
 }
 
-static bool run_libvirt_job(struct worker *w)
-{
-	w->libvirt = virConnectOpen(VIRT_URI);
-	if (!w->libvirt)
-		return set_virt_error(w->error);
-	switch (w->job->kind) {
-	case JOB_SCAN:
-		return measure_memory_capacity(w);
-	case JOB_DEFINE:
-		return find_domain(w) && job_define_guest(w);
-	case JOB_QUERY:
-		return find_domain(w) && job_query_domain(w);
-	case JOB_ADD:
-		return find_domain(w) && job_add_guest(w);
-	default:
-		return find_domain(w) && run_domain_job(w);
-	}
-}
-
 static void job_scan_host(struct worker *w)
 {
 	struct host_scan *scan = &w->job->scan;
 
-	scan->nr_members = count_members(w->ctx->cluster);
+	for_each_file(node, "/sys/cluster/%s/nodes/*", w->ctx->cluster)
+		scan->nr_members++;
 	scan->storage_failed = !shared_mounts_probe(&w->shared, w->error);
 	/* Skip the scan for guest files if a filesystem has failed, because the scan may hang. */
 	if (!scan->storage_failed)
 		store_scan_guest_files(&w->shared, scan, w->error);
-	/*
-	 * If libvirt does not reply, assume that a guest is running here, so that a host drain does
-	 * not end too early.
-	 */
+	/* Without a reply from libvirt, a guest may be running here, so a drain must not end. */
 	if (!run_libvirt_job(w))
 		scan->has_unknown_qemu = true;
 }
@@ -747,6 +665,7 @@ void job_run(struct job_context *ctx)
 		.ctx = ctx, .job = job, .guest = &job->guest, .error = job->error
 	};
 
+	job->info.state = DOMAIN_ABSENT;
 	if (job->kind != JOB_QUERY || job->storage_failed)
 		shared_mounts_find(&w.shared, ctx->cluster);
 	if (job->kind == JOB_SCAN)

@@ -6,11 +6,6 @@
  * vcs_dlm/plock_image.c lists too.
  */
 #include <fcntl.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 #include "domain_xml.h"
 
 /*
@@ -32,40 +27,20 @@ static struct pause_locks {
 	int *fds;
 } pause_locks[GUESTS_MAX];
 
-/* Locks PAUSE_BYTE in the image of @disk. Returns a descriptor that holds the lock, or -1. */
-static int lock_image_of_paused_guest(xmlNode *disk)
-{
-	struct flock lock = { .l_type = F_RDLCK, .l_start = PAUSE_BYTE, .l_len = 1 };
-	char *path = xml_query(disk, "source/@file");
-	int fd = path ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
-
-	free(path);
-	/*
-	 * Use an OFD lock, because a traditional POSIX lock would be released as soon as another
-	 * thread closes a descriptor for the same image.
-	 */
-	if (fd < 0 || !fcntl(fd, F_OFD_SETLK, &lock))
-		return fd;
-	close(fd);
-	return -1;
-}
-
 void lock_paused_guest_images(uint32_t slot, const char *live)
 {
-	struct pause_locks locks = { 0 };
-	xmlDoc *doc = xml_parse(live);
-	xmlNode *disk;
+	struct flock lock = { .l_type = F_RDLCK, .l_start = PAUSE_BYTE, .l_len = 1 };
+	struct pause_locks locks = {};
+	DEFINE_XML(doc, live);
 
-	for (int i = 0; (disk = xml_find_node(doc, WRITABLE_DISKS, i)); i++) {
-		int *fds = reallocarray(locks.fds, locks.nr + 1, sizeof(*fds));
+	for_each_node(disk, doc, WRITABLE_DISKS) {
+		autofree char *path = xml_query(disk, "source/@file");
+		autoclose int fd = path ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
 
-		if (!fds)
-			break;
-		locks.fds = fds;
-		fds[locks.nr] = lock_image_of_paused_guest(disk);
-		locks.nr += fds[locks.nr] >= 0;
+		/* A traditional POSIX lock would end when another thread closes the same image. */
+		if (fd >= 0 && !fcntl(fd, F_OFD_SETLK, &lock))
+			*array_add(locks.fds, locks.nr) = take_fd(fd);
 	}
-	xmlFreeDoc(doc);
 	/* Release the previous locks last, so that an image is never unlocked in between. */
 	unlock_paused_guest_images(slot);
 	pause_locks[slot] = locks;
@@ -77,8 +52,7 @@ void unlock_paused_guest_images(uint32_t slot)
 
 	while (locks->nr)
 		close(locks->fds[--locks->nr]);
-	free(locks->fds);
-	locks->fds = NULL;
+	free(take_ptr(locks->fds));
 }
 
 /* The locks that a failed host held on one image. */
@@ -110,7 +84,8 @@ enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host)
 {
 	struct failed_locks locks = { 0 };
 	struct stat image;
-	FILE *file = stat(path, &image) ? NULL : shared_fs_open_failed_locks(image.st_dev);
+	auto_release(fclose) FILE *file =
+		stat(path, &image) ? NULL : shared_fs_open_failed_locks(image.st_dev);
 	char line[256];
 
 	if (!file)
@@ -118,7 +93,6 @@ enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host)
 	/* An unmount can cut off the last line in the middle of a number. */
 	while (!locks.is_complete && fgets(line, sizeof(line), file) && strchr(line, '\n'))
 		parse_lock_line(line, &image, host, &locks);
-	fclose(file);
 	if (locks.write)
 		return IMAGE_LOCKED;
 	if (!locks.is_complete)

@@ -3,15 +3,10 @@
 #include <libxml/parser.h>
 #include <limits.h>
 #include <pthread.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/inotify.h>
 #include <sys/param.h>
-#include <sys/stat.h>
-#include <unistd.h>
 #include "lib/sys/clock.h"
-#include "guestd.h"
-#include "virt.h"
+#include "storage.h"
 
 #define PROBE		"<domain type='qemu'><name>" HOOK_PROBE "</name>" \
 			"<memory unit='MiB'>8</memory><os><type>hvm</type></os></domain>"
@@ -30,14 +25,10 @@ static pthread_mutex_t firmware_lock = PTHREAD_MUTEX_INITIALIZER;
 /* The monitored firmware files, indexed by guest list slot and firmware kind. */
 static struct firmware_file {
 	char guest[NAME_SIZE];	/* protected by firmware_lock */
-	/* Path of the file, or NULL if this entry is unused. Protected by firmware_lock. */
-	char *path;
-	struct timespec mtime;	/* accessed only by the event thread */
-	/*
-	 * Time at which the token bucket that limits the event rate will be full again. Only the
-	 * event thread accesses this field.
-	 */
-	uint64_t refilled_ms;
+	char *path;		/* the same; NULL if this entry is unused */
+	/* Only the event thread accesses these: */
+	struct timespec mtime;
+	uint64_t refilled_ms;	/* when the token bucket that limits the events is full again */
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 
 static void post_event(int kind, const char *text)
@@ -48,11 +39,8 @@ static void post_event(int kind, const char *text)
 	threads_post_event(&new_event);
 }
 
-static int on_domain_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, int detail,
-			       void *arg)
+static int on_domain_lifecycle(virConnectPtr, virDomainPtr domain, int event, int detail, void *)
 {
-	(void)libvirt;
-	(void)arg;
 	if (event == VIR_DOMAIN_EVENT_SHUTDOWN && detail == VIR_DOMAIN_EVENT_SHUTDOWN_HOST)
 		post_event(EVENT_TERMINATED, virDomainGetName(domain));
 	else if (event == VIR_DOMAIN_EVENT_STARTED)
@@ -66,38 +54,34 @@ static int on_domain_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int e
  * Posts an event for each rewritten definition file. libvirt sends no event for a snapshot or the
  * start of a block job, but does rewrite the live definition file after every change.
  */
-static void on_definition_file_changed(int watch_id, int fd, int events, void *arg)
+static void on_definition_file_changed(int, int fd, int, void *)
 {
-	char buffer[4096] __attribute__((aligned(8))), *at, *dot;
+	alignas(struct inotify_event) char buffer[4096];
 	ssize_t len = read(fd, buffer, sizeof(buffer));
-	struct inotify_event *event;
 
-	(void)watch_id;
-	(void)events;
-	(void)arg;
-	for (at = buffer; at < buffer + len; at += sizeof(*event) + event->len) {
-		event = (struct inotify_event *)at;
-		dot = event->len ? strrchr(event->name, '.') : NULL;
-		if (dot) {
-			*dot = '\0';
-			post_event(event->wd == state_watch ? EVENT_LIVE_CHANGE : EVENT_LIFECYCLE,
-				   event->name);
-		}
+	for (ssize_t at = 0; at < len;) {
+		struct inotify_event *event = (struct inotify_event *)(buffer + at);
+		char *dot = event->len ? strrchr(event->name, '.') : NULL;
+
+		at += sizeof(*event) + event->len;
+		if (!dot)
+			continue;
+		*dot = '\0';
+		post_event(event->wd == state_watch ? EVENT_LIVE_CHANGE : EVENT_LIFECYCLE,
+			   event->name);
 	}
 }
 
 void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
 			   const char *xml)
 {
-	char path[PATH_MAX];
-
 	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++) {
 		struct firmware_file *file = &firmware_files[slot][kind];
-		bool exists = firmware_find_local_file(shared, xml, kind, path);
+		char *path = firmware_local_path(shared, xml, kind);
 
 		pthread_mutex_lock(&firmware_lock);
 		free(file->path);
-		file->path = exists ? strdup(path) : NULL;
+		file->path = path;
 		strcpy(file->guest, name);
 		pthread_mutex_unlock(&firmware_lock);
 	}
@@ -115,7 +99,7 @@ static void poll_firmware_file(struct firmware_file *file, uint64_t now)
 	if (file->refilled_ms >= now + FIRMWARE_BURST * FIRMWARE_REPORT_MS)
 		return;
 	pthread_mutex_lock(&firmware_lock);
-	strcpy(path, file->path ?: "");
+	snprintf(path, sizeof(path), "%s", file->path ?: "");
 	strcpy(guest, file->guest);
 	pthread_mutex_unlock(&firmware_lock);
 	if (!*path || stat(path, &status) ||
@@ -130,21 +114,17 @@ static void poll_firmware_file(struct firmware_file *file, uint64_t now)
  * Polls the firmware files for changes. inotify is unsuitable: it fires for each byte that is
  * written to the UEFI variables, and misses swtpm's writes through mmap.
  */
-static void poll_firmware_files(int timer, void *arg)
+static void poll_firmware_files(int, void *)
 {
 	uint64_t now = now_ms();
 
-	(void)timer;
-	(void)arg;
 	for (int slot = 0; slot < GUESTS_MAX; slot++)
 		for (int kind = 0; kind < FIRMWARE_KINDS; kind++)
 			poll_firmware_file(&firmware_files[slot][kind], now);
 }
 
-static void ignore_libvirt_error(void *arg, virErrorPtr error)
+static void ignore_libvirt_error(void *, virErrorPtr)
 {
-	(void)arg;
-	(void)error;
 }
 
 /* Tests that libvirtd calls the vcs-guestd hook. libvirtd loads hooks only at startup. */
@@ -162,8 +142,8 @@ static bool verify_libvirt_calls_hook(virConnectPtr libvirt, char *error)
 			 "libvirt does not call the hook qemu.d/vcs; run \"systemctl restart libvirtd\"");
 }
 
-/* Monitors libvirt until the connection is lost, then sets @error. */
-static void monitor_libvirt_connection(virConnectPtr libvirt, char *error)
+/* Monitors libvirt until the connection is lost. Returns false, and sets @error. */
+static bool monitor_connection(virConnectPtr libvirt, char *error)
 {
 	/* Only a function of this type may be cast to another without a warning. */
 	void (*callback)(void) = (void (*)(void))on_domain_lifecycle;
@@ -172,19 +152,13 @@ static void monitor_libvirt_connection(virConnectPtr libvirt, char *error)
 						  NULL, NULL);
 	uint64_t probe_ms = 0;
 
-	if (id < 0 || virConnectSetKeepAlive(libvirt, 5, 5) < 0) {
-		set_virt_error(error);
-		return;
-	}
-	if (inotify_add_watch(inotify_fd, VIRT_CONFIG_DIR, IN_MOVED_TO) < 0) {
-		set_error(error, VIRT_CONFIG_DIR ": %m");
-		return;
-	}
+	if (id < 0 || virConnectSetKeepAlive(libvirt, 5, 5) < 0)
+		return set_virt_error(error);
+	if (inotify_add_watch(inotify_fd, VIRT_CONFIG_DIR, IN_MOVED_TO) < 0)
+		return set_error(error, VIRT_CONFIG_DIR ": %m");
 	state_watch = inotify_add_watch(inotify_fd, VIRT_STATE_DIR, IN_MOVED_TO);
-	if (state_watch < 0) {
-		set_error(error, VIRT_STATE_DIR ": %m");
-		return;
-	}
+	if (state_watch < 0)
+		return set_error(error, VIRT_STATE_DIR ": %m");
 	while (virConnectIsAlive(libvirt) == 1) {
 		if (now_ms() >= probe_ms) {
 			probe_ms = verify_libvirt_calls_hook(libvirt, error) ?
@@ -194,18 +168,17 @@ static void monitor_libvirt_connection(virConnectPtr libvirt, char *error)
 		virEventRunDefaultImpl();
 	}
 	virConnectDomainEventDeregisterAny(libvirt, id);
-	set_error(error, "lost the connection to libvirtd");
+	return set_error(error, "lost the connection to libvirtd");
 }
 
 static void *event_thread_main(void *arg)
 {
-	char error[TEXT_SIZE];
-	virConnectPtr libvirt;
-
 	for (;; usleep(TICK_MS * 1000)) {
-		libvirt = virConnectOpen(VIRT_URI);
+		virConnectPtr libvirt = virConnectOpen(VIRT_URI);
+		char error[TEXT_SIZE];
+
 		if (libvirt) {
-			monitor_libvirt_connection(libvirt, error);
+			monitor_connection(libvirt, error);
 			virConnectClose(libvirt);
 		} else {
 			set_virt_error(error);
@@ -226,5 +199,5 @@ bool events_start(void)
 	       virEventAddTimeout(FIRMWARE_POLL_MS, poll_firmware_files, NULL, NULL) >= 0 &&
 	       virEventAddHandle(inotify_fd, VIR_EVENT_HANDLE_READABLE, on_definition_file_changed,
 				 NULL, NULL) >= 0 &&
-	       threads_spawn(event_thread_main, NULL);
+	       daemon_start_thread(event_thread_main, NULL);
 }

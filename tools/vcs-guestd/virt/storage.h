@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The state of guests on shared storage: filesystems, guest files, firmware state and images. */
+/*
+ * The state of guests on shared storage: filesystems, guest files, firmware state and images. The
+ * caller frees a "char *" result. A function that fails describes why in @error, of TEXT_SIZE bytes.
+ */
 #ifndef GUESTD_STORAGE_H
 #define GUESTD_STORAGE_H
 
-#include <stdio.h>
 #include <sys/stat.h>
-#include <time.h>
-#include "node.h"
+#include "virt.h"
 
 /* The GFS2 filesystems that this node shares with its cluster. */
 
@@ -25,15 +26,14 @@ struct shared_mounts {
 /* Lists the mounted filesystems of @cluster ("*" for all) without accessing them. Never blocks. */
 void shared_mounts_find(struct shared_mounts *shared, const char *cluster);
 void shared_mounts_free(struct shared_mounts *shared);
+#define DEFINE_SHARED_MOUNTS(name) \
+	struct shared_mounts name __attribute__((cleanup(shared_mounts_free))) = {}
 /* Opens vcs_dlm's list of the POSIX locks that failed nodes held on @dev, or returns NULL. */
 FILE *shared_fs_open_failed_locks(dev_t dev);
 /* Returns the mount point of the shared filesystem that contains @path, or NULL. */
 const char *shared_mount_point_of(const struct shared_mounts *shared, const char *path);
 
-/*
- * Reads a block from each filesystem's device. May block. Returns false if any filesystem has
- * failed.
- */
+/* Reads a block from each filesystem's device. May block. Fails if any filesystem has failed. */
 bool shared_mounts_probe(struct shared_mounts *shared, char *error);
 /* Returns true if @path is on a failed filesystem. Call shared_mounts_probe() first. */
 bool path_is_on_failed_fs(const struct shared_mounts *shared, const char *path);
@@ -50,33 +50,25 @@ bool path_is_on_failed_fs(const struct shared_mounts *shared, const char *path);
 #define STORE_DIR	"vcs-guests"
 
 /*
- * Looks for the guest file of @name, and stores its path in @path. Returns the number of
- * filesystems that have such a file. If no file was found but a lookup failed with an I/O error,
- * returns 1.
+ * Returns the path of the guest file of @name, or NULL, and counts the filesystems that have one.
+ * If none has, but a lookup has failed with an I/O error, returns that path.
  */
-int store_find_guest_file(const struct shared_mounts *shared, const char *name, char *path);
-/* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
-bool store_scan_guest_files(const struct shared_mounts *shared, struct host_scan *scan,
+[[nodiscard]] char *store_find_guest_file(const struct shared_mounts *shared, const char *name,
+					  int *copies);
+/* Fills in @scan->files and @scan->load_error. Sets @error if a directory is unreadable. */
+void store_scan_guest_files(const struct shared_mounts *shared, struct host_scan *scan,
 			    char *error);
+/* Returns the XML of a guest file, or NULL. Sets @upgraded if the file is from 0.5.0. */
+[[nodiscard]] char *store_read_guest_file(const struct shared_mounts *shared, const char *name,
+					  struct guest *header, bool *upgraded, char *error);
+/* Concatenates the guest files of all guests except @name. */
+[[nodiscard]] char *store_read_other_guests(const struct shared_mounts *shared, const char *name);
 /*
- * Reads a guest file. Fills in @header, and returns the XML (to be freed) or NULL on failure. Sets
- * @upgraded if the file is from 0.5.0.
+ * Returns the directory of the guest file of @name or, if there is none, STORE_DIR under @root.
+ * Returns NULL if @root is NULL too, if the file has a later version, or if it exists and @is_new.
  */
-char *store_read_guest_file(const struct shared_mounts *shared, const char *name,
-			    struct guest *header, bool *upgraded, char *error);
-/*
- * Concatenates the guest files of all guests except @name. Returns a string that the caller frees,
- * or NULL if out of memory.
- */
-char *store_read_other_guests(const struct shared_mounts *shared, const char *name);
-/*
- * Sets @directory to the directory that holds the guest file of @name. If there is no such file,
- * uses STORE_DIR under @root, or fails if @root is NULL. Fails if the file has a later version.
- *
- * @is_new: if true, fail if the guest file already exists.
- */
-bool store_get_directory(const struct shared_mounts *shared, const char *root, const char *name,
-			 bool is_new, char *directory, char *error);
+[[nodiscard]] char *store_get_directory(const struct shared_mounts *shared, const char *root,
+					const char *name, bool is_new, char *error);
 /* Returns true if store_write_guest_file() would change nothing. */
 bool store_guest_file_is_current(const char *directory, const struct guest *guest, const char *xml);
 bool store_write_guest_file(const char *directory, const struct guest *guest, const char *xml,
@@ -86,16 +78,14 @@ bool store_write_guest_file(const char *directory, const struct guest *guest, co
  * are ignored, because the caller is already reporting a failed job, which will be retried.
  */
 void store_update_header(const struct shared_mounts *shared, const struct guest *guest);
-/* Syncs libvirt's directory of persistent definitions, so that they survive a power failure. */
-void store_fsync_libvirt_dir(void);
 /*
  * Renames the guest file to NAME.xml.removed. The file is not deleted, because it may be the
  * guest's only definition.
  */
 bool store_mark_guest_removed(const struct shared_mounts *shared, const char *name, char *error);
 
-/* Returns the NUL-terminated contents of a file, to be freed, or NULL with errno set. */
-char *store_read_file(const char *path, struct stat *status);
+/* Returns the NUL-terminated contents of a file, or NULL with errno set. */
+[[nodiscard]] char *store_read_file(const char *path, struct stat *status);
 /* Returns true if the file has exactly these contents and only root can write to it. */
 bool store_file_equals(const char *path, const char *data, size_t len);
 /* Atomically and durably replaces @path, which belongs to @guest. Sets errno on failure. */
@@ -115,15 +105,16 @@ bool store_create_file(const char *path, const char *data, size_t len, const str
  * and deletes that state when any host undefines the guest.
  */
 
-enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
+enum firmware_kind : uint8_t { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 
-/*
- * Sets @path to the guest's firmware file of @kind, or to "" if there is none. Returns true only if
- * the guest has such a file and the file is not on GFS2.
- */
-bool firmware_find_local_file(const struct shared_mounts *shared, const char *xml,
-			      enum firmware_kind kind, char *path);
-/* Fails if a firmware file of the guest is on GFS2. */
+/* These return NULL if the guest has no such file; the second also if the file is on GFS2. */
+[[nodiscard]] char *firmware_path(const char *xml, enum firmware_kind kind);
+[[nodiscard]] char *firmware_local_path(const struct shared_mounts *shared, const char *xml,
+					enum firmware_kind kind);
+/* Starts monitoring the firmware files of the guest in @slot. May be called from any thread. */
+void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
+			   const char *xml);
+[[nodiscard]]
 bool firmware_check_not_on_gfs2(const struct shared_mounts *shared, const char *xml, char *error);
 /* Copies the guest's local firmware files to @directory on GFS2. Sets errno on failure. */
 bool firmware_save(const struct shared_mounts *shared, const char *directory,
@@ -165,11 +156,13 @@ void unlock_paused_guest_images(uint32_t slot);
 #define IMAGES_SEARCH_MAX	10000
 
 /* Checks that all backing files are on GFS2, including those named only in image headers. */
+[[nodiscard]]
 bool images_check_on_gfs2(const struct shared_mounts *shared, const char *xml, char *error);
 /*
  * Fails if guest @name shares an image with another managed guest and either guest writes to the
  * image. An image that both guests mark as shareable is allowed.
  */
+[[nodiscard]]
 bool images_check_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
 			    char *error);
 /*
@@ -177,6 +170,7 @@ bool images_check_exclusive(const struct shared_mounts *shared, const char *name
  * and its firmware files must not be on GFS2. Also fails if a writable image is stale, that is, has
  * a newer backing file, or a newer overlay on a shared filesystem.
  */
+[[nodiscard]]
 bool images_check_before_boot(const struct shared_mounts *shared, const char *name, const char *xml,
 			      char *error);
 /*

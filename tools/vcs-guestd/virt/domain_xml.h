@@ -4,29 +4,33 @@
 #define GUESTD_DOMAIN_XML_H
 
 #include <libxml/xpath.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include "storage.h"
 
-/* Returns NULL if @text is not well-formed. Free the result with xmlFreeDoc(). */
-xmlDocPtr xml_parse(const char *text);
-/* Returns the text of @doc, which the caller frees, or NULL. */
-char *xml_serialize(xmlDoc *doc);
+/* Returns NULL if @text is not well-formed. */
+[[nodiscard]] xmlDoc *xml_parse(const char *text);
+DEFINE_RELEASE(xmlDoc *, xmlFreeDoc)
+#define DEFINE_XML(doc, text)	auto_release(xmlFreeDoc) xmlDoc *(doc) = xml_parse(text)
+/* Returns the text of @doc, or NULL. */
+[[nodiscard]] char *xml_serialize(xmlDoc *doc);
 
-/* Returns the @index-th match of @xpath under @node (an xmlNode or xmlDoc), or NULL. */
-xmlNode *xml_find_node(void *node, const char *xpath, int index);
-/* Returns the string value of @xpath, which the caller frees, or NULL for an empty value. */
-char *xml_query(void *node, const char *xpath);
-/* Like xml_query(), for XML that has not been parsed yet. */
-char *xml_parse_and_query(const char *text, const char *xpath);
+/* @parent is an xmlNode or an xmlDoc. The array of all matches ends with NULL. */
+[[nodiscard]] xmlNode **xml_find_all(void *parent, const char *xpath);
+#define for_each_node(node, parent, xpath)						\
+	for (xmlNode **_nodes autofree = xml_find_all(parent, xpath), **_at = _nodes, *(node);	\
+	     ((node) = *_at); _at++)
+xmlNode *xml_find(void *parent, const char *xpath);
+/* Return the string value of @xpath, or NULL if that is empty. */
+[[nodiscard]] char *xml_query(void *parent, const char *xpath);
+[[nodiscard]] char *xml_parse_and_query(const char *text, const char *xpath);
 
 /*
  * Below, @live is the XML of the running domain, which describes the images that QEMU has open. The
  * persistent definition may differ from @live.
  */
 
-/* XPath for the writable disks. Transient disks are omitted: libvirt discards their changes. */
-#define WRITABLE_DISKS	"/domain/devices/disk[not(readonly | transient)][source]"
+#define ALL_DISKS	"/domain/devices/disk"
+/* Transient disks are omitted, because libvirt discards their changes. */
+#define WRITABLE_DISKS	ALL_DISKS "[not(readonly | transient)][source]"
 /* Name of the XML attribute that marks, in a guest file, each writable disk that QEMU had open. */
 #define OPEN_MARK	"vcs-open"
 
@@ -45,14 +49,14 @@ bool disks_use_failed_fs(const struct shared_mounts *shared, const char *xml);
  */
 bool disks_use_different_images(const char *xml, const char *live);
 /*
- * Returns a copy of @xml whose disks use the images of @live, or NULL if out of memory.
+ * Returns a copy of @xml whose disks use the images of @live, or NULL if either is invalid.
  *
  * @for_failover: if true, also include hot-plugged disks, the targets of running block jobs and, if
  * the domain is running, each disk's OPEN_MARK.
  */
-char *disks_merge_from_live_xml(const char *xml, const char *live, bool for_failover);
+[[nodiscard]] char *disks_merge_from_live_xml(const char *xml, const char *live, bool for_failover);
 /* Fails if @xml records a running block job, which may have switched the guest to a new image. */
-bool disks_check_no_block_job(const char *xml, char *error);
+[[nodiscard]] bool disks_check_no_block_job(const char *xml, char *error);
 /* Returns a nonzero hash of the writable disks, their images and their block jobs. */
 uint32_t disks_fingerprint(const char *xml);
 
