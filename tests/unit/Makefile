@@ -28,7 +28,7 @@ $(unit_objects): $(unit)/%.o: %.c | $(exported)
 	@mkdir -p $(@D)
 	$(call run,CC,$(compile) $(test_flags))
 
-$(addprefix $(unit)/,$(tests) fenced/fence_node): %: %.o $(libraries)
+$(addprefix $(unit)/,$(tests) fenced/fence_node vcsctl/scenario): %: %.o $(libraries)
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) $(extra) -o $@ $(filter %.o,$^) \
 		$(filter $(unit)/%.a,$^) $(libraries) $(call wrap,$(mocked)) \
 		$(ldlibs) -lcmocka)
@@ -49,6 +49,15 @@ $(unit)/lib/text_test: $(unit)/vcsctl.a
 # These tests run whole commands in vcsctl/world.c.
 command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check fence membership query rejection)
 $(command_tests): $(unit)/vcsctl/world.o
+
+# test_scenarios.py runs vcsctl's own main() in this program.
+scenario := $(unit)/vcsctl/scenario
+.PHONY: vcsctl/scenario
+vcsctl/scenario: $(scenario)
+	@:
+$(scenario): $(unit)/vcsctl.a $(unit)/vcsctl/scenario_kernel.o $(unit)/fake_kernel.o
+$(scenario): mocked += main send recvfrom sendto time clock_gettime poll __poll_chk sleep \
+	usleep geteuid isatty uname sysinfo adjtimex sd_event_add_time sd_event_source_set_time
 
 # fake_kernel.c answers the netlink requests of these tests.
 netlink_tests := $(command_tests) $(addprefix $(unit)/,fenced/request_test \

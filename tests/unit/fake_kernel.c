@@ -220,12 +220,25 @@ bool fake_reply_with_rejection(int error)
 	return true;
 }
 
+ssize_t __real_send(int fd, const void *data, size_t len, int flags);
+ssize_t __real_recvfrom(int fd, void *to, size_t size, int flags, struct sockaddr *addr,
+			socklen_t *addr_len);
+
+static bool is_other_socket(int fd)
+{
+	socklen_t len = sizeof(int);
+	int domain;
+
+	return !getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &len) && domain != AF_NETLINK;
+}
+
 ssize_t __wrap_send(int fd, const void *data, size_t len, int flags)
 {
 	const struct nlmsghdr *nlh = data, *next = nlh;
 	int left = len;
 
-	(void)fd;
+	if (is_other_socket(fd))
+		return __real_send(fd, data, len, flags);
 	if (!(flags & MSG_DONTWAIT) || len > SENT_MAX)
 		abort();
 	for (; nlmsg_ok(next, left); next = nlmsg_next((void *)next, &left))
@@ -262,7 +275,8 @@ ssize_t __wrap_recvfrom(int fd, void *to, size_t size, int flags,
 	struct packet packet;
 	ssize_t len;
 
-	(void)fd;
+	if (is_other_socket(fd))
+		return __real_recvfrom(fd, to, size, flags, addr, addr_len);
 	if (!(flags & MSG_DONTWAIT) || *addr_len < sizeof(from))
 		abort();
 	memcpy(addr, &from, sizeof(from));
