@@ -73,6 +73,7 @@ $(unit)/fenced/device_monitor_test: mocked += fence_run_start distrust_lookup \
 	target_free file_read_line
 $(unit)/fenced/distrust_share_test: mocked += log_text
 $(unit)/fenced/distrust_test: mocked += file_sync
+$(unit)/fenced/keys_test: mocked += ioctl scsi_pr_open path_init_from_sysfs
 $(unit)/fenced/request_test: mocked += syslog distrust_sync_with_peers
 $(unit)/vcsctl/exchange_test: mocked += tagged_ping_send
 $(unit)/vcsctl/host_test: mocked += stat mkdir file_read_line file_replace

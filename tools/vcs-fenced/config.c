@@ -3,15 +3,12 @@
  * Loads fence.conf. The file is reread for every fence request, because an outdated copy could
  * power off the wrong machine, and "vcsctl check" validates only the file on disk.
  */
-#include <stdlib.h>
-#include <string.h>
+#include <err.h>
 #include <sys/stat.h>
-#include <syslog.h>
-#include <unistd.h>
+#include "lib/cluster/record_dirs.h"
 #include "lib/sys/clock.h"
 #include "lib/sys/file.h"
-#include "lib/sys/log.h"
-#include "lib/cluster/record_dirs.h"
+#include "lib/sys/strbuf.h"
 #include "fenced.h"
 
 /* After an error, check again, because installing an agent does not change fence.conf. */
@@ -47,8 +44,7 @@ static void on_validation_step(void *, const struct fence_step *step)
 
 static void check_finish(void)
 {
-	config_free(check.config);
-	check.config = NULL;
+	config_free(take_ptr(check.config));
 	if (*check.error && strcmp(check.error, check.logged))
 		log_text(LOG_ERR, "%s", check.error);
 	strcpy(check.logged, check.error);
@@ -63,11 +59,9 @@ static void check_finish(void)
 static void check_next_section(void *, const struct fence_outcome *)
 {
 	const struct config *config = check.config;
-	char text[CONFIG_ERROR_MAX / 2];
 
 	check.run = NULL;
-	target_free(check.target);
-	check.target = NULL;
+	target_free(take_ptr(check.target));
 	while (!check.target && check.next < config->nr_nodes) {
 		const struct section *section = &config->nodes[check.next++];
 
@@ -81,8 +75,10 @@ static void check_next_section(void *, const struct fence_outcome *)
 		return;
 	}
 	if (check.target->duplicate_nodeid) {
-		snprintf(text, sizeof(text), CONFIG_MSG_DUPLICATE,
-			 format_node_section(check.target->duplicate_nodeid, NULL).text);
+		autofree char *text =
+			format(CONFIG_MSG_DUPLICATE,
+			       format_node_section(check.target->duplicate_nodeid, NULL).text);
+
 		note_node_error(NULL, text);
 	}
 	check.run = fence_run_start(check.fenced->loop, &(struct fence_order){
@@ -123,6 +119,18 @@ void config_check_stop(void)
 	unlink(FENCE_CONF_ERROR_FILE);
 }
 
+char *make_absolute_path(const char *path)
+{
+	if (*path == '/')
+		return copy_string(path);
+
+	autofree char *dir = getcwd(NULL, 0);
+
+	if (!dir)
+		err(1, "%s", path);
+	return format("%s/%s", dir, path);
+}
+
 void fenced_log_config_warnings(const struct fenced *f)
 {
 	if (f->config->readable_by_others)
@@ -148,21 +156,16 @@ bool fenced_load_config(struct fenced *f)
 struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(f->path, error);
-	struct target *target = NULL;
+	auto_release(config_free) struct config *config = config_load(f->path, error);
 
-	if (config && config_serves_cluster(config, cluster))
-		target = config_build_target(config, cluster, nodeid);
-	config_free(config);
-	return target;
+	if (!config || !config_serves_cluster(config, cluster))
+		return NULL;
+	return config_build_target(config, cluster, nodeid);
 }
 
 uint32_t cluster_attr_read_u32(const char *cluster, const char *attr)
 {
-	char text[16];
-
-	file_read_line(text, sizeof(text), "/sys/cluster/%s/%s", cluster, attr);
-	return strtoul(text, NULL, 10);
+	return file_read_number(0, "/sys/cluster/%s/%s", cluster, attr);
 }
 
 bool local_node_is_witness(const struct fenced *f, const char *cluster)

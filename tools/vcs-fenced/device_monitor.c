@@ -12,19 +12,13 @@
  * arrives between two "off" replies.
  */
 #include <arpa/inet.h>
-#include <err.h>
-#include <glob.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <syslog.h>
-#include "lib/sys/clock.h"
 #include "lib/cluster/declared_off.h"
-#include "lib/sys/file.h"
-#include "lib/sys/log.h"
-#include "lib/net/packet.h"
 #include "lib/fence/distrust.h"
 #include "lib/fence/record.h"
+#include "lib/net/packet.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/file.h"
 #include "fenced.h"
 
 #define TICK_MS		1000
@@ -47,8 +41,9 @@ struct member {
 static struct {
 	struct fenced *fenced;
 	struct watch tick;
-	uint64_t generations;	/* sum of all view generations when @members was read */
-	size_t nr_listed;	/* number of sysfs node directories when @members was read */
+	/* These tell whether @members is current. The directories can lag behind the view. */
+	uint64_t generations;
+	size_t nr_node_dirs;
 	struct member *members;	/* all members except the local node */
 	size_t nr_members;
 	uint64_t last_check_ms;
@@ -70,38 +65,25 @@ static void read_node_attribute(const struct member *member, const char *name, c
 		       name);
 }
 
-static uint64_t sum_view_generations(void)
+static bool membership_has_changed(void)
 {
-	uint64_t sum = 0;
-	char text[32];
-	glob_t paths;
-	size_t i;
+	uint64_t generations = 0;
+	size_t nr_node_dirs = 0;
 
-	if (glob("/sys/cluster/*/generation", 0, NULL, &paths))
-		return 0;
-	for (i = 0; i < paths.gl_pathc; i++)
-		if (file_read_line(text, sizeof(text), "%s", paths.gl_pathv[i]))
-			sum += strtoull(text, NULL, 10);
-	globfree(&paths);
-	return sum;
+	for_each_file(path, "/sys/cluster/*/generation")
+		generations += file_read_number(0, "%s", path);
+	for_each_file(path, "/sys/cluster/*/nodes/*")
+		nr_node_dirs++;
+	if (generations == monitor.generations && nr_node_dirs == monitor.nr_node_dirs)
+		return false;
+	monitor.generations = generations;
+	monitor.nr_node_dirs = nr_node_dirs;
+	return true;
 }
 
-/* Counts the node directories in sysfs. The count can lag behind the view generation. */
-static size_t count_sysfs_nodes(void)
-{
-	glob_t paths = { 0 };
-	size_t nr;
-
-	glob("/sys/cluster/*/nodes/*", GLOB_NOSORT, NULL, &paths);
-	nr = paths.gl_pathc;
-	globfree(&paths);
-	return nr;
-}
-
-/* Reads a member from sysfs. Returns false for the local node, or a node that has just left. */
+/* Returns false for the local node, or a node that has just left. */
 static bool read_member_from_sysfs(const char *path, struct member *member)
 {
-	const struct member *old;
 	char local[16];
 
 	*member = (struct member){ 0 };
@@ -111,7 +93,7 @@ static bool read_member_from_sysfs(const char *path, struct member *member)
 	member->distance = member->nodeid - strtoul(local, NULL, 10);
 	read_node_attribute(member, "incarnation", member->incarnation,
 			    sizeof(member->incarnation));
-	for (old = monitor.members; old < monitor.members + monitor.nr_members; old++)
+	for_each_in(old, monitor.members, monitor.nr_members)
 		if (old->nodeid == member->nodeid && !strcmp(old->cluster, member->cluster) &&
 		    !strcmp(old->incarnation, member->incarnation))
 			member->checked_ms = old->checked_ms;
@@ -120,17 +102,12 @@ static bool read_member_from_sysfs(const char *path, struct member *member)
 
 static void refresh_member_list(void)
 {
-	struct member *members;
-	glob_t paths = { 0 };
-	size_t nr = 0, i;
+	struct member *members = NULL, member;
+	size_t nr = 0;
 
-	glob("/sys/cluster/*/nodes/*", 0, NULL, &paths);
-	members = calloc(paths.gl_pathc + 1, sizeof(*members));
-	if (!members)
-		err(1, "cannot allocate the device monitor's member list");
-	for (i = 0; i < paths.gl_pathc; i++)
-		nr += read_member_from_sysfs(paths.gl_pathv[i], &members[nr]);
-	globfree(&paths);
+	for_each_file(path, "/sys/cluster/*/nodes/*")
+		if (read_member_from_sysfs(path, &member))
+			*array_add(members, nr) = member;
 	free(monitor.members);
 	monitor.members = members;
 	monitor.nr_members = nr;
@@ -146,27 +123,21 @@ static void probe_device(void (*done)(void *arg, const struct fence_outcome *out
 	});
 }
 
-static void log_device_message(int priority, const char *text)
-{
-	log_text(priority, "%s: node %u: the fence device %s (plug %s) %s", monitor.member.cluster,
-		 monitor.member.nodeid, monitor.device->name ?: monitor.device->agent,
-		 monitor.device->plug, text);
-}
-
 static void on_second_power_status(void *, const struct fence_outcome *outcome)
 {
+	const struct member *member = &monitor.member;
+	const struct device *device = monitor.device;
+
 	monitor.run = NULL;
-	/*
-	 * If the device now reports "on", trust it again: the node may have booted only after the
-	 * first query.
-	 */
+	/* The node may have booted only after the first query. */
 	if (outcome->power == POWER_ON) {
-		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
+		distrust_remove(member->cluster, member->nodeid, device);
 	} else {
-		distrust_publish_for_node(monitor.fenced, monitor.member.cluster,
-					  monitor.member.nodeid);
-		log_device_message(LOG_ERR,
-				   DISTRUST_REASON " and will not be used: " DISTRUST_REMEDY);
+		distrust_publish_for_node(monitor.fenced, member->cluster, member->nodeid);
+		log_node(LOG_ERR, member,
+			 ": the fence device %s (plug %s) %s and will not be used: %s",
+			 device->name ?: device->agent, device->plug, DISTRUST_REASON,
+			 DISTRUST_REMEDY);
 	}
 	start_next_device_check();
 }
@@ -178,18 +149,16 @@ static void stop_packet_capture(void)
 }
 
 /* The node is up although its device reported "off". Distrust the device immediately. */
-static void on_packet_from_member(struct watch *watch)
+static void on_packet_from_member(struct watch *)
 {
-	(void)watch;
 	distrust_add(monitor.member.cluster, monitor.member.nodeid, monitor.device,
 		     monitor.member.incarnation);
 	stop_packet_capture();
 	probe_device(on_second_power_status);
 }
 
-static void on_packet_capture_timeout(struct watch *watch)
+static void on_packet_capture_timeout(struct watch *)
 {
-	(void)watch;
 	stop_packet_capture();
 	start_next_device_check();
 }
@@ -212,16 +181,6 @@ static void start_packet_capture(struct watch *timer)
 	loop_start_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, on_packet_capture_timeout);
 }
 
-/*
- * Returns true if @device should be queried. Storage fence devices are skipped, because they
- * correctly report "off" until the node is unfenced. Distrusted devices are skipped too: an "on"
- * reply could come from the wrong machine, and would prove nothing.
- */
-static bool device_needs_status_query(const struct member *member, const struct device *device)
-{
-	return !device->storage && !distrust_lookup(member->cluster, member->nodeid, device);
-}
-
 static void on_first_power_status(void *, const struct fence_outcome *outcome)
 {
 	monitor.run = NULL;
@@ -238,31 +197,27 @@ static void start_next_device_check(void)
 
 	monitor.device = monitor.device ? monitor.device + 1 : monitor.target->devices;
 	for (; monitor.device < end; monitor.device++) {
-		if (device_needs_status_query(&monitor.member, monitor.device)) {
-			probe_device(on_first_power_status);
-			return;
-		}
+		/*
+		 * A storage device rightly reports "off" until the node is unfenced. From a
+		 * distrusted device, "on" could describe the wrong machine.
+		 */
+		if (monitor.device->storage ||
+		    distrust_lookup(monitor.member.cluster, monitor.member.nodeid, monitor.device))
+			continue;
+		probe_device(on_first_power_status);
+		return;
 	}
-	target_free(monitor.target);
-	monitor.target = NULL;
-}
-
-/*
- * A live member is not powered off, so delete any record that an administrator has declared it off.
- * Keep the record if @member is suspected to have failed.
- */
-static void clear_declared_off_if_alive(const struct member *member)
-{
-	char state[16];
-
-	read_node_attribute(member, "state", state, sizeof(state));
-	if (!strcmp(state, "member"))
-		declared_off_remove_record(member->cluster, member->nodeid);
+	target_free(take_ptr(monitor.target));
 }
 
 static void start_member_device_checks(struct member *member)
 {
-	clear_declared_off_if_alive(member);
+	char state[16];
+
+	/* A member that is not suspect is running, whatever an administrator has declared. */
+	read_node_attribute(member, "state", state, sizeof(state));
+	if (!strcmp(state, "member"))
+		declared_off_remove_record(member->cluster, member->nodeid);
 	monitor.member_joined |= !member->checked_ms;
 	monitor.last_check_ms = now_ms();
 	member->checked_ms = monitor.last_check_ms;
@@ -275,9 +230,9 @@ static void start_member_device_checks(struct member *member)
 
 static struct member *least_recently_checked_member(void)
 {
-	struct member *member, *best = NULL;
+	struct member *best = NULL;
 
-	for (member = monitor.members; member < monitor.members + monitor.nr_members; member++)
+	for_each_in(member, monitor.members, monitor.nr_members)
 		if (!best || member->checked_ms < best->checked_ms ||
 		    (member->checked_ms == best->checked_ms && member->distance < best->distance))
 			best = member;
@@ -300,34 +255,24 @@ static void publish_test_records_if_needed(void)
 static void on_device_monitor_tick(struct watch *tick)
 {
 	bool interval_elapsed = now_ms() - monitor.last_check_ms >= INTERVAL_MS;
-	struct member *member;
-	size_t nr_listed, i;
-	uint64_t generations;
 
 	loop_start_timer(monitor.fenced->loop, tick, TICK_MS, on_device_monitor_tick);
 	distrust_share_poll(monitor.fenced);
 	config_check_poll(monitor.fenced);
-	/*
-	 * Do not query a fence device during another check or a fence: some devices accept only one
-	 * session.
-	 */
+	/* Some devices accept only one session, so wait for any other check or fence. */
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
 	publish_test_records_if_needed();
-	generations = sum_view_generations();
-	nr_listed = count_sysfs_nodes();
-	if (generations != monitor.generations || nr_listed != monitor.nr_listed ||
-	    interval_elapsed) {
+	if (membership_has_changed() || interval_elapsed) {
 		refresh_member_list();
 		/* Publish the distrust records again, in case a node has missed them. */
-		for (i = 0; i < monitor.nr_members; i++)
-			distrust_publish_for_node(monitor.fenced, monitor.members[i].cluster,
-						  monitor.members[i].nodeid);
+		for_each_in(member, monitor.members, monitor.nr_members)
+			distrust_publish_for_node(monitor.fenced, member->cluster, member->nodeid);
 		distrust_publish_all_records(monitor.fenced);
 	}
-	monitor.generations = generations;
-	monitor.nr_listed = nr_listed;
-	member = least_recently_checked_member();
+
+	struct member *member = least_recently_checked_member();
+
 	if (member && (!member->checked_ms || interval_elapsed))
 		start_member_device_checks(member);
 }

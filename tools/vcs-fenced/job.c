@@ -7,13 +7,8 @@
  * power status, and skips the delay if its peer is already off. The fence action still runs in that
  * case, because exit code 2 ("off") may also come from an agent that has failed (safety.rst, S3).
  */
-#include <err.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <syslog.h>
+#include <sys/param.h>
 #include "lib/sys/clock.h"
-#include "lib/sys/log.h"
 #include "fenced.h"
 
 /* Time reserved for reporting the result to the kernel. */
@@ -40,12 +35,13 @@ uint32_t job_timeout_ms(const struct target *target)
 {
 	uint64_t ms = target_max_attempt_ms(target) + target->retry_delay * 1000ULL;
 
-	ms = ms * (target->retries + 1) + MARGIN_MS;
-	return ms < VCS_FENCE_TIMEOUT_MAX_MS ? ms : VCS_FENCE_TIMEOUT_MAX_MS;
+	return MIN(ms * (target->retries + 1) + MARGIN_MS, VCS_FENCE_TIMEOUT_MAX_MS);
 }
 
-static void job_free(struct job *job)
+void job_abort(struct job *job)
 {
+	if (job->run)
+		fence_run_abort(job->run);
 	watch_stop(&job->timer);
 	target_free(job->target);
 	free(job);
@@ -56,7 +52,8 @@ static void job_destroy(struct job *job)
 	const struct job_ops *ops = job->ops;
 	void *arg = job->arg;
 
-	job_free(job);
+	job->run = NULL;
+	job_abort(job);
 	ops->destroyed(arg);
 }
 
@@ -69,27 +66,16 @@ static void job_finish(struct job *job, enum vcs_fence_result result)
 static void job_log_agent_output(const struct job *job, const struct fence_step *step)
 {
 	for (const char *line = step->details; !step->ok && *line; line += strlen(line) + 1)
-		log_text(LOG_INFO, "%s: node %u: agent output: %s",
-			 job->req.cluster, job->req.nodeid, line);
+		log_node(LOG_INFO, &job->req, ": agent output: %s", line);
 }
 
 /* Appends @text to job->text, truncated so that each device gets an equal share of the buffer. */
 static void job_append_result_text(struct job *job, const char *text)
 {
 	size_t share = AGENT_TEXT_MAX / job->target->nr_devices;
-	size_t at = strlen(job->text), len = strlen(text);
+	size_t at = MIN(strlen(job->text), AGENT_TEXT_MAX - share);
 
-	if (at > AGENT_TEXT_MAX - share)
-		at = AGENT_TEXT_MAX - share;
-	if (at && share > 2) {
-		memcpy(job->text + at, "; ", 2);
-		at += 2;
-		share -= 2;
-	}
-	if (len > share)
-		len = share;
-	memcpy(job->text + at, text, len);
-	job->text[at + len] = '\0';
+	snprintf(job->text + at, share + 1, "%s%s", at && share > 2 ? "; " : "", text);
 }
 
 /* Logs a step, and adds it to the description of this attempt. */
@@ -102,8 +88,8 @@ static void on_fence_step(void *arg, const struct fence_step *step)
 	snprintf(text, sizeof(text), "%s%s%s%s%s%s", job->cancelled ? "cancelled: " : "",
 		 name ?: "", name ? ": " : "", step->what, *step->what ? " " : "", step->text);
 	job_append_result_text(job, text);
-	log_text(step->ok ? LOG_NOTICE : LOG_WARNING, "%s: node %u: attempt %d: %s",
-		 job->req.cluster, job->req.nodeid, job->attempts, text);
+	log_node(step->ok ? LOG_NOTICE : LOG_WARNING, &job->req, ": attempt %d: %s", job->attempts,
+		 text);
 	job_log_agent_output(job, step);
 }
 
@@ -138,9 +124,9 @@ static void on_power_on_step(void *arg, const struct fence_step *step)
 	struct job *job = arg;
 
 	if (!step->ok)
-		log_text(LOG_WARNING,
-			 "%s: node %u is fenced, but must be powered on manually: %s failed: %s",
-			 job->req.cluster, job->req.nodeid, step->device->agent, step->text);
+		log_node(LOG_WARNING, &job->req,
+			 " is fenced, but must be powered on manually: %s failed: %s",
+			 step->device->agent, step->text);
 	job_log_agent_output(job, step);
 }
 
@@ -189,9 +175,8 @@ static void on_attempt_done(void *arg, const struct fence_outcome *outcome)
 		 * supplies one by one, and an "on" could keep it running (safety.rst, S3).
 		 */
 		if (outcome->maybe_off)
-			log_text(LOG_WARNING,
-				 "%s: node %u: fence cancelled while in progress: if the node is still running, check that all its power supplies are on",
-				 job->req.cluster, job->req.nodeid);
+			log_node(LOG_WARNING, &job->req,
+				 ": fence cancelled while in progress: if the node is still running, check that all its power supplies are on");
 		job_finish(job, outcome->result);
 	} else if (job->timed_out || job->attempts > job->target->retries ||
 		   now_ms() + delay + longest > job->deadline) {
@@ -233,18 +218,14 @@ static void on_power_status_during_delay(void *arg, const struct fence_outcome *
 		return;
 	}
 	if (outcome->power == POWER_OFF) {
-		log_text(LOG_NOTICE, "%s: node %u: status is off: skipping the fence delay",
-			 job->req.cluster, job->req.nodeid);
+		log_node(LOG_NOTICE, &job->req, ": status is off: skipping the fence delay");
 		delay = 0;
 	}
 	loop_start_timer(job->loop, &job->timer, delay > elapsed ? delay - elapsed : 0,
 			 job_run_fence_attempt);
 }
 
-/*
- * Starts a fence attempt. The fence delay also applies to retries, because the target may still be
- * trying to fence this node.
- */
+/* The delay also applies to retries: the target may still be trying to fence this node. */
 static void job_start_attempt_with_delay(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
@@ -275,18 +256,13 @@ static void on_job_cancel_timer(struct watch *timer)
 struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 		      struct target *target, const struct job_ops *ops, void *arg)
 {
-	struct job *job = calloc(1, sizeof(*job));
+	struct job *job = or_abort(malloc(sizeof(*job)));
 
-	if (!job)
-		err(1, "cannot allocate a fence job");
-	job->loop = loop;
-	job->req = *req;
-	job->target = target;
-	job->deadline = now_ms() + req->timeout_ms - MARGIN_MS;
-	job->last_result = VCS_FENCE_UNKNOWN;
-	snprintf(job->text, sizeof(job->text), "cancelled before it started");
-	job->ops = ops;
-	job->arg = arg;
+	*job = (struct job){
+		.loop = loop, .req = *req, .target = target, .ops = ops, .arg = arg,
+		.deadline = now_ms() + req->timeout_ms - MARGIN_MS,
+		.last_result = VCS_FENCE_UNKNOWN, .text = "cancelled before it started",
+	};
 	loop_start_timer(loop, &job->timer, 0, job_start_attempt_with_delay);
 	return job;
 }
@@ -300,11 +276,4 @@ void job_request_cancel(struct job *job)
 		fence_run_cancel(job->run);
 	else
 		loop_start_timer(job->loop, &job->timer, 0, on_job_cancel_timer);
-}
-
-void job_abort(struct job *job)
-{
-	if (job->run)
-		fence_run_abort(job->run);
-	job_free(job);
 }

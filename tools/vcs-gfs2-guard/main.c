@@ -8,20 +8,16 @@
  * then becomes the real program, or exits to let the mount proceed. The holder has its own session,
  * so the user can suspend or kill the program without affecting the cluster.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <unistd.h>
-#include "lib/sys/file.h"
 #include "lib/disk/fs_claim.h"
-#include "lib/disk/gfs2_disk.h"
+#include "lib/sys/array.h"
+#include "lib/sys/file.h"
 #include "programs.h"
 
 #define REAL_PROGRAM	"/usr/sbin/%s.distrib"
@@ -45,7 +41,7 @@ static const char usage_text[] = "usage: vcs-gfs2-guard --mount NAME\n"
 "locks. The kernel runs this program, and so do mkfs.gfs2, fsck.gfs2, tunegfs2 and\n"
 "gfs2_edit. See vcs-gfs2-guard(8).\n";
 
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 static bool refuse(const struct writer *writer, const char *format, ...)
 {
 	const char *level = writer->is_mount ? "<3>" : "";
@@ -86,7 +82,7 @@ static void wait_for_program(const struct writer *writer, struct fs_claim *claim
 	file_sync(writer->path);
 }
 
-static _Noreturn void run_holder(const struct writer *writer, int ready)
+[[noreturn]] static void run_holder(const struct writer *writer, int ready)
 {
 	static const int ignored[] = { SIGHUP, SIGINT, SIGPIPE, SIGTERM, SIGTTOU };
 	struct fs_claim claim;
@@ -94,12 +90,9 @@ static _Noreturn void run_holder(const struct writer *writer, int ready)
 	setsid();
 	/* Survive a "killall" of the program, and the OOM killer. */
 	prctl(PR_SET_NAME, "vcs-gfs2-guard");
-	for (size_t i = 0; i < sizeof(ignored) / sizeof(*ignored); i++)
-		signal(ignored[i], SIG_IGN);
-	int oom = open("/proc/self/oom_score_adj", O_WRONLY);
-
-	dprintf(oom, "-1000");
-	close(oom);
+	for_each_of(signo, ignored)
+		signal(*signo, SIG_IGN);
+	(void)file_write_value("-1000", "/proc/self/oom_score_adj");
 
 	if (!fs_claim_take(&claim, writer->device, &writer->super, writer->is_mount)) {
 		refuse(writer, "%s", claim.reason);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tells the read-only uses of each program from the rest. An unknown option counts as a write. */
-#include <string.h>
-#include <unistd.h>
+#include "lib/sys/array.h"
 #include "programs.h"
 
 /* An operational error in terms of fsck(8). Unlike 4, it does not make systemd abort the boot. */
@@ -67,9 +66,9 @@ static const struct program programs[] = {
 
 const struct program *program_find(const char *name)
 {
-	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++)
-		if (!strcmp(name, programs[i].name) ||
-		    (programs[i].alias && !strcmp(name, programs[i].alias)))
-			return &programs[i];
+	for_each_of(program, programs)
+		if (!strcmp(name, program->name) ||
+		    (program->alias && !strcmp(name, program->alias)))
+			return program;
 	return NULL;
 }

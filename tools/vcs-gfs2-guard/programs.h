@@ -3,8 +3,6 @@
 #ifndef GUARD_PROGRAMS_H
 #define GUARD_PROGRAMS_H
 
-#include <stdbool.h>
-
 struct program {
 	const char *name;
 	const char *alias;	/* a symbolic link in gfs2-utils, or NULL */

@@ -9,21 +9,13 @@
  * lost until the daemon restores a path.
  */
 #include <err.h>
-#include <errno.h>
 #include <fcntl.h>
-#include <getopt.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/sysmacros.h>
-#include <syslog.h>
-#include <systemd/sd-daemon.h>
+#include "lib/fence/reserve_device.h"
 #include "lib/sys/clock.h"
 #include "lib/sys/daemon.h"
-#include "lib/sys/log.h"
-#include "lib/fence/reserve_device.h"
 #include "multipath.h"
 #include "setup_check.h"
 #include "unfence.h"
@@ -43,8 +35,6 @@
 #define PROBLEM_OFFLINE_PATH \
 	"multipathd did not remove an offline path; is multipathd running?"
 
-enum { EXIT_USAGE = 2 };
-
 static const char usage_text[] = "usage: vcs-pathd [-f] [--trust-lio]\n"
 "       vcs-pathd --udev MAJOR:MINOR\n"
 "\n"
@@ -58,12 +48,20 @@ static const char usage_text[] = "usage: vcs-pathd [-f] [--trust-lio]\n"
 
 static int device;
 static bool trust_lio;
+static const char *udev_device;
+
+static const struct daemon description = {
+	.name = "vcs-pathd",
+	.usage = usage_text,
+	.options = {
+		{ "trust-lio", .flag = &trust_lio },
+		{ "udev", .value = &udev_device },
+	},
+};
 
 #define for_each_disk(disk) for ((disk)->id = 0; !ioctl(device, VCS_RESERVE_GET_DISK, disk);)
 
-/*
- * Adds @path to @disk in vcs_reserve. Returns an enum vcs_reserve_path_state, or a negative errno.
- */
+/* Returns an enum vcs_reserve_path_state, or a negative errno. */
 static int add_path(const struct vcs_reserve_disk *disk, const struct path *path, uint32_t flags)
 {
 	struct vcs_reserve_path arg = {
@@ -144,10 +142,7 @@ static void report_disk_problem(const struct vcs_reserve_problem *problem)
 		log_text(LOG_ERR, "cannot report a disk's setup status to vcs_reserve: %m");
 }
 
-/*
- * Report a warning about an unfenced disk to vcs_reserve. @refusal, if set, is a setup error that
- * was found after unfencing. Otherwise, the text comes from setup_find_warning().
- */
+/* @refusal, if set, is an error in the setup that was found after unfencing. */
 static void report_disk_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths,
 				const char *refusal)
 {
@@ -191,7 +186,7 @@ static enum unfence_result try_to_unfence_disk(const struct vcs_reserve_disk *di
 	return result;
 }
 
-/* Checks and updates all disks and their paths once. Returns the time in ms until the next pass. */
+/* Returns the time in ms until the next pass. */
 static int update_all_disks(void)
 {
 	static uint64_t recheck_ms;
@@ -250,42 +245,25 @@ static void wait_for_key_or_exclude_path(const char *number)
 
 int main(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "foreground", no_argument, NULL, 'f' },
-		{ "trust-lio", no_argument, NULL, 't' },
-		{ "udev", required_argument, NULL, 'u' },
-		{ "help", no_argument, NULL, 'h' },
-		{ 0 }
-	};
 	struct flock lock = { .l_type = F_WRLCK };
-	const char *udev_device = NULL;
-	bool foreground = false;
-	int c, signals;
 
-	while ((c = getopt_long(argc, argv, "fh", options, NULL)) != -1 && c != 'h' && c != '?') {
-		foreground |= c == 'f';
-		trust_lio |= c == 't';
-		udev_device = c == 'u' ? optarg : udev_device;
-	}
-	if (c != -1 || optind < argc) {
-		fputs(usage_text, c == 'h' ? stdout : stderr);
-		return c == 'h' ? 0 : EXIT_USAGE;
-	}
+	daemon_parse_args(&description, argc, argv);
 	device = reserve_device_open();
+	if (udev_device) {
+		log_open(description.name, LOG_SOCKET, !fd_is_journal(STDERR_FILENO));
+		wait_for_key_or_exclude_path(udev_device);
+		return 0;
+	}
 	/*
 	 * Allow only one daemon, because a delayed REGISTER from a second daemon could undo a
 	 * fence. Use an OFD lock, because vcs-watchdogd already uses flock() on this device.
 	 */
-	if (!udev_device && fcntl(device, F_OFD_SETLK, &lock))
+	if (fcntl(device, F_OFD_SETLK, &lock))
 		errx(1, "another vcs-pathd is running");
-	daemon_init("vcs-pathd", foreground || udev_device);
-	if (udev_device) {
-		wait_for_key_or_exclude_path(udev_device);
-		return 0;
-	}
-	daemon_protect_from_starvation();
-	signals = daemon_open_signalfd(false);
-	sd_notify(0, "READY=1");
+
+	int signals = daemon_start_without_loop();
+
+	daemon_ready();
 	while (reserve_device_wait(device, signals, update_all_disks()))
 		;
 	return 0;

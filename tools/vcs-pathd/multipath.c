@@ -9,16 +9,12 @@
  * that an administrator has removed.
  */
 #include <fcntl.h>
-#include <glob.h>
-#include <libgen.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <syslog.h>
-#include <unistd.h>
-#include "lib/sys/log.h"
-#include "lib/disk/multipathd.h"
 #include "lib/cluster/record_dirs.h"
+#include "lib/disk/multipathd.h"
+#include "lib/sys/log.h"
 #include "multipath.h"
 
 #define HELD_DIR	RUN_DIR "/held-paths"
@@ -55,27 +51,20 @@ const char *multipath_check_settings(const char *map)
 
 void multipath_mark_path_excluded(const struct path *path)
 {
-	char file[sizeof(HELD_DIR) + PATH_NAME_SIZE];
-	int fd;
-
 	mkdir(RUN_DIR, 0755);
 	mkdir(HELD_DIR, 0755);
-	snprintf(file, sizeof(file), HELD_DIR "/%s", path->name);
-	fd = open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+
+	autoclose int fd = file_open(O_WRONLY | O_CREAT, HELD_DIR "/%s", path->name);
+
 	if (fd < 0)
 		log_text(LOG_ERR,
-			 "cannot create %s: %m; the path might not be added back to multipath",
-			 file);
-	else
-		close(fd);
+			 "cannot create %s/%s: %m; the path might not be added back to multipath",
+			 HELD_DIR, path->name);
 }
 
 bool multipath_path_is_excluded(const struct path *path)
 {
-	char file[sizeof(HELD_DIR) + PATH_NAME_SIZE];
-
-	snprintf(file, sizeof(file), HELD_DIR "/%s", path->name);
-	return !access(file, F_OK);
+	return file_exists(HELD_DIR "/%s", path->name);
 }
 
 bool multipath_exclude_path(const struct path *path)
@@ -101,10 +90,7 @@ bool multipath_exclude_path(const struct path *path)
 	return false;
 }
 
-/*
- * Asks multipathd to add @path. Also succeeds if multipathd is not installed, or has blacklisted
- * the path.
- */
+/* Also succeeds if multipathd is not installed, or has blacklisted the path. */
 static bool add_to_multipath(const struct path *path)
 {
 	char reply[MULTIPATHD_LINE] = "";
@@ -118,12 +104,9 @@ static bool add_to_multipath(const struct path *path)
 void multipath_restore_paths(bool (*must_stay)(const struct path *path))
 {
 	struct path path;
-	glob_t files;
 
-	if (glob(HELD_DIR "/*", 0, NULL, &files))
-		return;
-	for (size_t i = 0; i < files.gl_pathc; i++) {
-		if (path_init_from_sysfs(&path, basename(files.gl_pathv[i]))) {
+	for_each_file(file, HELD_DIR "/*") {
+		if (path_init_from_sysfs(&path, basename(file))) {
 			if (must_stay(&path))
 				continue;
 			if (!add_to_multipath(&path)) {
@@ -133,7 +116,6 @@ void multipath_restore_paths(bool (*must_stay)(const struct path *path))
 			}
 			log_text(LOG_INFO, "%s: the path is in service again", path.name);
 		}
-		unlink(files.gl_pathv[i]);
+		unlink(file);
 	}
-	globfree(&files);
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Queries the core for the members and the nodelist of a cluster. */
-#include <errno.h>
 #include <libvcs.h>
+#include "lib/sys/cleanup.h"
 #include "nodes.h"
+
+DEFINE_RELEASE(struct vcs_client *, vcs_client_close)
 
 static void parse_node(const struct vcs_message *message, void *arg)
 {
@@ -21,11 +23,14 @@ static void parse_nodelist(const struct vcs_message *message, void *arg)
 	vcs_message_for_each(message, VCS_A_NODE, parse_node, arg);
 }
 
-static int query_members_and_nodelist(struct vcs_client *client, struct node_set *set,
-				      const char *cluster)
+int query_node_set(struct node_set *set, const char *cluster)
 {
-	int err;
+	auto_release(vcs_client_close) struct vcs_client *client = NULL;
+	int err = vcs_client_open(&client, NULL);
 
+	if (err)
+		return err;
+	set->nr = 0;
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	err = vcs_client_dump(client, parse_node, set);
@@ -36,17 +41,4 @@ static int query_members_and_nodelist(struct vcs_client *client, struct node_set
 	err = vcs_client_call(client, parse_nodelist, set);
 	set->has_nodelist = !err;
 	return err == -EOPNOTSUPP ? 0 : err;
-}
-
-int query_node_set(struct node_set *set, const char *cluster)
-{
-	struct vcs_client *client;
-	int err = vcs_client_open(&client, NULL);
-
-	if (err)
-		return err;
-	set->nr = 0;
-	err = query_members_and_nodelist(client, set, cluster);
-	vcs_client_close(client);
-	return err;
 }

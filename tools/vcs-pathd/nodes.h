@@ -3,7 +3,6 @@
 #ifndef PATHD_NODES_H
 #define PATHD_NODES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -23,15 +22,11 @@ struct node_set {
 	size_t nr;
 	struct node {
 		uint32_t nodeid;
-		/*
-		 * Generation in which the member joined, or 0 if this entry comes from the
-		 * nodelist.
-		 */
-		uint64_t joined_generation;
+		uint64_t joined_generation;	/* 0 in an entry of the nodelist */
 	} nodes[NODES_MAX];
 };
 
-/* Fill @set with the members and nodelist of @cluster. Returns 0 or a negative errno. */
-int query_node_set(struct node_set *set, const char *cluster);
+/* Returns 0 or a negative errno. */
+[[nodiscard]] int query_node_set(struct node_set *set, const char *cluster);
 
 #endif

@@ -4,73 +4,53 @@
  * has the remaining checks: for support of PREEMPT AND ABORT, for keys of other clusters, and for
  * duplicate initiator names.
  */
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
-#include "lib/sys/file.h"
 #include "lib/disk/scsi_pr.h"
+#include "lib/sys/array.h"
 #include "multipath.h"
 #include "setup_check.h"
 #include "transport.h"
 
 #define UDEV_RULES	"61-vcs-reserve.rules"
 
-/*
- * Size of the cache in disk_query_key_persistence(), which is indexed by disk ID. Collisions are
- * rare, because a cluster has fewer disks than cache entries, and disk IDs are mostly consecutive.
- */
+/* A cluster has fewer disks than this, and their IDs are mostly consecutive. */
 #define CACHE_SIZE	128
 
 #define PROBLEM_IOPOLICY \
 	"one failed path could stop lease renewal; set the iopolicy of its NVMe subsystem to round-robin"
-#define PROBLEM_UDEV_PREFIX \
+#define PROBLEM_UDEV \
 	"multipath could use a new path before it has a reservation key; install or unmask udev's "
 #define PROBLEM_VOLATILE \
 	"the disk loses its reservation on power loss (no APTPL), so this node, which has no watchdog, could write after being fenced"
-#define PROBLEM_NO_MULTIPATH \
-	"the disk has several paths but no multipath device; see multipath -ll"
 #define PROBLEM_KEYS_VOLATILE \
 	"the disk loses its keys on power loss (no APTPL), which would reboot all nodes"
 #define PROBLEM_SINGLE_PATH \
 	"with two nodes and one path, a slow PREEMPT could expire the survivor's lease and reboot both nodes; add a path"
 
 /*
- * Returns 1 if the keys on the disk behind @path survive a power loss, 0 if they do not, or a
- * negative errno.
- */
-static int path_query_key_persistence(const struct path *path)
-{
-	const struct transport *transport = path_transport(path);
-	int ret, fd = transport->open(path->name);
-
-	if (fd < 0)
-		return -EIO;
-	ret = transport->can_persist(fd);
-	close(fd);
-	return ret;
-}
-
-/*
- * Cached version of path_query_key_persistence() for the disk @id. The result is kept until this
- * node rejoins the cluster, because a command on an unresponsive path blocks the daemon.
+ * Returns 1 if the keys on the disk @id survive a power loss, 0 if they do not, or a negative
+ * errno. The result is kept until this node rejoins the cluster, because a command on an
+ * unresponsive path blocks the daemon.
  */
 static int disk_query_key_persistence(uint64_t id, const struct path_list *paths)
 {
 	static struct {
 		uint64_t id;
 		int persistence;
-	} cache[CACHE_SIZE], *entry;
-	const struct path *path;
+	} cache[CACHE_SIZE];
+	auto entry = &cache[id % CACHE_SIZE];
 
-	entry = &cache[id % CACHE_SIZE];
 	if (entry->id != id)
 		entry->persistence = -EIO;
 	entry->id = id;
-	for_each_path(path, paths)
-		if (entry->persistence < 0 && entry->persistence != -EOPNOTSUPP)
-			entry->persistence = path_query_key_persistence(path);
+	for_each_in(path, paths->paths, paths->nr) {
+		if (entry->persistence >= 0 || entry->persistence == -EOPNOTSUPP)
+			break;
+
+		autoclose int fd = path_transport(path)->open(path->name);
+
+		entry->persistence = fd < 0 ? -EIO : path_transport(path)->can_persist(fd);
+	}
 	return entry->persistence;
 }
 
@@ -81,8 +61,8 @@ static bool udev_rules_are_enabled(void)
 	char file[64];
 	struct stat st;
 
-	for (size_t i = 0; i < sizeof(roots) / sizeof(*roots); i++) {
-		snprintf(file, sizeof(file), "%s/udev/rules.d/" UDEV_RULES, roots[i]);
+	for_each_of(root, roots) {
+		snprintf(file, sizeof(file), "%s/udev/rules.d/" UDEV_RULES, *root);
 		if (!stat(file, &st))
 			return st.st_size;
 	}
@@ -92,7 +72,6 @@ static bool udev_rules_are_enabled(void)
 static const char *find_multipathing_problem(const struct path_list *paths)
 {
 	char map[PATH_NAME_SIZE], policy[32];
-	const struct path *path;
 
 	/*
 	 * Only native NVMe multipathing has an iopolicy. With a policy other than round-robin, one
@@ -101,11 +80,13 @@ static const char *find_multipathing_problem(const struct path_list *paths)
 	if (file_read_line(policy, sizeof(policy), "/sys/block/%s/device/iopolicy",
 			   paths->paths->name) && strcmp(policy, "round-robin"))
 		return PROBLEM_IOPOLICY;
-	for_each_path(path, paths)
+	for_each_in(path, paths->paths, paths->nr)
 		if (path_find_multipath_map(path, map))
 			return udev_rules_are_enabled() ? multipath_check_settings(map) :
-							  PROBLEM_UDEV_PREFIX UDEV_RULES;
-	return paths->nr > 1 ? PROBLEM_NO_MULTIPATH : NULL;
+							  PROBLEM_UDEV UDEV_RULES;
+	if (paths->nr > 1)
+		return "the disk has several paths but no multipath device; see multipath -ll";
+	return NULL;
 }
 
 const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct path_list *paths,
@@ -134,11 +115,7 @@ const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct p
 	case -EOPNOTSUPP:
 		return "persistent reservations are not supported; use a power fence device";
 	case 0:
-		/*
-		 * The disk loses its reservation in a power loss. That is safe if this node has a
-		 * watchdog, because the watchdog resets a fenced node before the storage array can
-		 * restart.
-		 */
+		/* A watchdog resets a fenced node before the storage array can restart. */
 		return has_watchdog ? NULL : PROBLEM_VOLATILE;
 	case 1:
 		return NULL;
@@ -149,8 +126,6 @@ const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct p
 
 const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths)
 {
-	char votes[16];
-
 	if (!disk_query_key_persistence(disk->id, paths))
 		return PROBLEM_KEYS_VOLATILE;
 	/*
@@ -158,9 +133,8 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 	 * during a fence. The outstanding PREEMPT keeps vcs_reserve from probing the only path, and
 	 * the surviving node alone is not a majority.
 	 */
-	file_read_line(votes, sizeof(votes), "/sys/cluster/%s/expected_votes", disk->cluster);
-	if (!strcmp(votes, "2") && disk->key & VCS_RESERVE_KEY_LEASE && paths->nr == 1 &&
-	    !paths->paths->is_nvme)
+	if (file_read_number(0, "/sys/cluster/%s/expected_votes", disk->cluster) == 2 &&
+	    disk->key & VCS_RESERVE_KEY_LEASE && paths->nr == 1 && !paths->paths->is_nvme)
 		return PROBLEM_SINGLE_PATH;
 	return NULL;
 }

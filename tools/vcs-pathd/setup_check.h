@@ -6,8 +6,8 @@
 #include "lib/disk/paths.h"
 
 /* Returns why @disk must not be unfenced, or NULL. The text is valid until the next call. */
-const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct path_list *paths,
-			     bool trust_lio);
+[[nodiscard]] const char *setup_find_error(const struct vcs_reserve_disk *disk,
+					   const struct path_list *paths, bool trust_lio);
 /* Returns a warning about a setup problem that does not prevent unfencing, or NULL. */
 const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths);
 

@@ -1,24 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Reservation commands for a SCSI path. */
-#include <endian.h>
-#include <errno.h>
-#include <stddef.h>
-#include <stdio.h>
 #include <string.h>
 #include "lib/disk/scsi_pr.h"
 #include "transport.h"
 
-/* The reply to REPORT CAPABILITIES, SPC-4 6.15.4. */
-#define CAPABILITIES_LEN	8
-#define PTPL_C_BYTE		2
-
 #define VPD_PAGE_LEN		1024
-
-struct read_keys_reply {
-	uint32_t generation;
-	uint32_t len;
-	uint64_t keys[VCS_RESERVE_KEYS_MAX];
-};
 
 /*
  * Returns true if the path still leads to the disk @wwid, or if @wwid is not an NAA or EUI
@@ -43,29 +29,13 @@ static bool scsi_path_matches_wwid(int fd, const char *wwid)
 	return memmem(page, sizeof(page), designator, len);
 }
 
-static int scsi_supports_aptpl(int fd)
-{
-	uint8_t reply[CAPABILITIES_LEN];
-	int len = scsi_pr_in(fd, SCSI_PR_REPORT_CAPABILITIES, reply, sizeof(reply));
-
-	return len < 0 ? len : reply[PTPL_C_BYTE] & 1;
-}
-
 static int scsi_read_keys(int fd, struct key_list *list)
 {
-	struct read_keys_reply reply;
-	int len = scsi_pr_in(fd, SCSI_PR_READ_KEYS, &reply, sizeof(reply));
-	size_t nr = be32toh(reply.len) / sizeof(*reply.keys);
+	int nr = scsi_pr_read_keys(fd, list->keys, VCS_RESERVE_KEYS_MAX);
 
-	if (len < 0)
-		return len;
-	if (nr > VCS_RESERVE_KEYS_MAX)
-		return -E2BIG;
-	/* A truncated list could hide the key of another cluster. */
-	if ((size_t)len < offsetof(struct read_keys_reply, keys) + nr * sizeof(*reply.keys))
-		return -EIO;
-	for (list->nr = 0; list->nr < nr; list->nr++)
-		list->keys[list->nr] = be64toh(reply.keys[list->nr]);
+	if (nr < 0)
+		return nr;
+	list->nr = nr;
 	return 0;
 }
 
@@ -102,7 +72,7 @@ static int scsi_preempt(int fd, uint64_t key, uint64_t victim)
 const struct transport scsi_transport = {
 	.open = scsi_pr_open,
 	.leads_to = scsi_path_matches_wwid,
-	.can_persist = scsi_supports_aptpl,
+	.can_persist = scsi_pr_can_persist,
 	.read_keys = scsi_read_keys,
 	.register_key = scsi_register_key,
 	.reserve = scsi_reserve,

@@ -9,20 +9,19 @@
  * majority of the nodes must first confirm that no fence has removed the key. The manual has the
  * details and the remaining cases (reserve.rst, R5).
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <linux/vcs.h>
 #include <poll.h>
 #include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/sysmacros.h>
-#include <unistd.h>
+#include "lib/sys/array.h"
 #include "lib/sys/clock.h"
 #include "nodes.h"
 #include "transport.h"
 #include "unfence.h"
+
+#define for_each_key(key, attempt)	for_each_in(key, (attempt)->list.keys, (attempt)->list.nr)
 
 #define KEY_FIELD(key, mask)	((uint32_t)(((key) & (mask)) >> __builtin_ctzll(mask)))
 #define key_nodeid(key)		KEY_FIELD(key, VCS_RESERVE_KEY_NODEID)
@@ -47,9 +46,8 @@ struct attempt {
 	char *problem;
 };
 
-/* Record why the attempt has failed. Always returns false, for "return set_unfence_error(...)". */
-__attribute__((format(printf, 2, 3)))
-static bool set_unfence_error(struct attempt *attempt, const char *format, ...)
+[[gnu::format(printf, 2, 3)]]
+static bool refuse(struct attempt *attempt, const char *format, ...)
 {
 	va_list ap;
 
@@ -65,21 +63,20 @@ static bool check_command_result(struct attempt *attempt, int err)
 	case 0:
 		return true;
 	case -EOPNOTSUPP:
-		return set_unfence_error(attempt,
-					 "persistent reservations are not supported; use a power fence device");
+		return refuse(attempt,
+			      "persistent reservations are not supported; use a power fence device");
 	case -EBADE:
-		return set_unfence_error(attempt,
-					 "the disk has a conflicting reservation; see sg_persist -r");
+		return refuse(attempt, "the disk has a conflicting reservation; see sg_persist -r");
 	case -ENOSPC:
-		return set_unfence_error(attempt,
-					 "the array has no room for another registration; use fewer paths");
+		return refuse(attempt,
+			      "the array has no room for another registration; use fewer paths");
 	case -E2BIG:
-		return set_unfence_error(attempt,
-					 "the disk has more than %d reservation keys; remove some paths",
-					 VCS_RESERVE_KEYS_MAX);
+		return refuse(attempt,
+			      "the disk has more than %d reservation keys; remove some paths",
+			      VCS_RESERVE_KEYS_MAX);
 	default:
-		return set_unfence_error(attempt, "a reservation command failed on %s; retrying",
-					 attempt->path->name);
+		return refuse(attempt, "a reservation command failed on %s; retrying",
+			      attempt->path->name);
 	}
 }
 
@@ -94,22 +91,16 @@ static bool key_belongs_to_this_host(const struct attempt *attempt, uint64_t key
 	return !((key ^ attempt->disk->key) & KEY_OWNER);
 }
 
-/*
- * Look up @nodeid in @set; returns NULL if it is absent. A member may be listed twice, and the
- * entry from the view is then returned instead of the entry from the nodelist.
- */
+/* If a member is listed twice, this finds its entry from the view. */
 static const struct node *find_node(const struct node_set *set, uint32_t nodeid)
 {
-	for (const struct node *node = set->nodes; node < set->nodes + set->nr; node++)
+	for_each_in(node, set->nodes, set->nr)
 		if (node->nodeid == nodeid)
 			return node;
 	return NULL;
 }
 
-/*
- * Fail if @key belongs to another cluster or to another host that uses this node's ID (reserve.rst,
- * R7).
- */
+/* Fail if @key belongs to another cluster, or to another host with our ID (reserve.rst, R7). */
 static bool check_key_owner(struct attempt *attempt, uint64_t key)
 {
 	const struct vcs_reserve_disk *disk = attempt->disk;
@@ -119,48 +110,40 @@ static bool check_key_owner(struct attempt *attempt, uint64_t key)
 	if (key_belongs_to_this_host(attempt, key))
 		return true;
 	if (diff & VCS_RESERVE_KEY_CLUSTER)
-		return set_unfence_error(attempt, "another cluster has registered key %#" PRIx64,
-					 key);
+		return refuse(attempt, "another cluster has registered key %#" PRIx64, key);
 	if (!(diff & VCS_RESERVE_KEY_NODEID))
-		return set_unfence_error(attempt,
-					 "duplicate node ID: another host is also {node %u} of %s, with key %#llx",
-					 nodeid, disk->cluster, (unsigned long long)key);
+		return refuse(attempt,
+			      "duplicate node ID: another host is also {node %u} of %s, with key %#llx",
+			      nodeid, disk->cluster, (unsigned long long)key);
 	if (attempt->nodes.has_nodelist && !find_node(&attempt->nodes, nodeid))
-		return set_unfence_error(attempt,
-					 "node ID %u of another cluster that is also named %s has registered key %#llx",
-					 nodeid, disk->cluster, (unsigned long long)key);
-	/*
-	 * If the nodes list different numbers of disks, a fence could miss some of the disks
-	 * (reserve.rst, R3).
-	 */
+		return refuse(attempt,
+			      "node ID %u of another cluster that is also named %s has registered key %#llx",
+			      nodeid, disk->cluster, (unsigned long long)key);
+	/* With different lists, a fence could miss some of the disks (reserve.rst, R3). */
 	if (!(disk->flags & VCS_RESERVE_DISK_LIST_AGREED) && diff & VCS_RESERVE_KEY_DISKS)
-		return set_unfence_error(attempt,
-					 "{node %u} lists %u disks, but this node lists %u; the disk lists must be identical",
-					 nodeid, key_nr_disks(key), key_nr_disks(disk->key));
+		return refuse(attempt,
+			      "{node %u} lists %u disks, but this node lists %u; the disk lists must be identical",
+			      nodeid, key_nr_disks(key), key_nr_disks(disk->key));
 	return true;
 }
 
-/*
- * Run check_key_owner() on each key that was read from the disk. The nodes are queried after the
- * keys have been read, so that the key of a node that has just joined is recognized.
- */
+/* Call this after reading the keys, so that the key of a node that has just joined is known. */
 static bool check_all_key_owners(struct attempt *attempt)
 {
 	int err = query_node_set(&attempt->nodes, attempt->disk->cluster);
 
 	if (err)
-		return set_unfence_error(attempt, "cannot list the nodes: %s; retrying",
-					 strerror(-err));
-	for (size_t i = 0; i < attempt->list.nr; i++)
-		if (!check_key_owner(attempt, attempt->list.keys[i]))
+		return refuse(attempt, "cannot list the nodes: %s; retrying", strerror(-err));
+	for_each_key(key, attempt)
+		if (!check_key_owner(attempt, *key))
 			return false;
 	return true;
 }
 
 static bool node_has_key(const struct attempt *attempt, uint32_t nodeid)
 {
-	for (size_t i = 0; i < attempt->list.nr; i++)
-		if (key_nodeid(attempt->list.keys[i]) == nodeid)
+	for_each_key(key, attempt)
+		if (key_nodeid(*key) == nodeid)
 			return true;
 	return false;
 }
@@ -177,9 +160,9 @@ static bool check_older_members_have_keys(struct attempt *attempt)
 	for (node = set->nodes; self && node < set->nodes + set->nr; node++)
 		if (node->joined_generation && node->joined_generation < self->joined_generation &&
 		    !node_has_key(attempt, node->nodeid))
-			return set_unfence_error(attempt,
-						 "{node %u} has no reservation key on any disk; run \"vcsctl check\" on that node",
-						 node->nodeid);
+			return refuse(attempt,
+				      "{node %u} has no reservation key on any disk; run \"vcsctl check\" on that node",
+				      node->nodeid);
 	return true;
 }
 
@@ -210,15 +193,14 @@ static bool wait_for_majority_confirmation(struct attempt *attempt, int device,
 			break;
 	}
 	if (errno == EAGAIN)
-		return set_unfence_error(attempt,
-					 "waiting for a majority to confirm that this node is not fenced");
+		return refuse(attempt,
+			      "waiting for a majority to confirm that this node is not fenced");
 	if (errno == ENOLINK)
-		return set_unfence_error(attempt, "waiting for quorum");
+		return refuse(attempt, "waiting for quorum");
 	if (errno == EBUSY)
-		return set_unfence_error(attempt,
-					 "waiting for outstanding commands on a removed disk path to time out");
-	return set_unfence_error(attempt, "vcs_reserve cannot use %s: %m; retrying",
-				 attempt->path->name);
+		return refuse(attempt,
+			      "waiting for outstanding commands on a removed disk path to time out");
+	return refuse(attempt, "vcs_reserve cannot use %s: %m; retrying", attempt->path->name);
 }
 
 /*
@@ -237,8 +219,8 @@ static bool register_key(struct attempt *attempt)
 			err = attempt->transport->register_key(attempt->fd, attempt->list.keys[i],
 							       key);
 	if (err == -EBADE)
-		return set_unfence_error(attempt,
-					 "another node has this host's iSCSI initiator name or NVMe host ID; make it unique");
+		return refuse(attempt,
+			      "another node has this host's iSCSI initiator name or NVMe host ID; make it unique");
 	return check_command_result(attempt, err);
 }
 
@@ -251,8 +233,8 @@ static bool own_key_can_be_preempted(const struct attempt *attempt)
 {
 	if (attempt->disk->state == VCS_DISK_STATE_REGISTERING)
 		return false;
-	for (size_t i = 0; i < attempt->list.nr; i++)
-		if (attempt->list.keys[i] == attempt->disk->key)
+	for_each_key(key, attempt)
+		if (*key == attempt->disk->key)
 			return true;
 	return false;
 }
@@ -271,8 +253,8 @@ static bool reregister_existing_key(struct attempt *attempt)
 	/* If unfencing failed on an earlier path, keep that error: the key may be on that path. */
 	if (attempt->result == UNFENCE_FAILED)
 		return false;
-	return set_unfence_error(attempt,
-				 "unfencing was interrupted after it registered this node's reservation key on another path; restore that path, or leave and rejoin the cluster");
+	return refuse(attempt,
+		      "unfencing was interrupted after it registered this node's reservation key on another path; restore that path, or leave and rejoin the cluster");
 }
 
 /*
@@ -285,20 +267,17 @@ static bool probe_preempt_support(struct attempt *attempt)
 	int err = attempt->transport->preempt(attempt->fd, key, key & ~VCS_RESERVE_KEY_CLUSTER);
 
 	if (err == -EOPNOTSUPP)
-		return set_unfence_error(attempt,
-					 "the target does not support PREEMPT AND ABORT, so it cannot fence; use a power fence device");
+		return refuse(attempt,
+			      "the target does not support PREEMPT AND ABORT, so it cannot fence; use a power fence device");
 	return err == -EBADE || check_command_result(attempt, err);
 }
 
 /* Return a key that an earlier incarnation of this node has left behind, or 0. */
 static uint64_t find_stale_key(const struct attempt *attempt)
 {
-	const struct key_list *list = &attempt->list;
-
-	for (size_t i = 0; i < list->nr; i++)
-		if (list->keys[i] != attempt->disk->key &&
-		    key_belongs_to_this_host(attempt, list->keys[i]))
-			return list->keys[i];
+	for_each_key(key, attempt)
+		if (*key != attempt->disk->key && key_belongs_to_this_host(attempt, *key))
+			return *key;
 	return 0;
 }
 
@@ -311,9 +290,8 @@ static bool preempt_stale_keys(struct attempt *attempt)
 	while ((stale = find_stale_key(attempt))) {
 		attempt->key_is_new = false;
 		if (!attempts--)
-			return set_unfence_error(attempt,
-						 "PREEMPT left stale reservation key %#" PRIx64,
-						 stale);
+			return refuse(attempt, "PREEMPT left stale reservation key %#" PRIx64,
+				      stale);
 		if (!check_command_result(attempt, attempt->transport->preempt(attempt->fd,
 									       attempt->disk->key,
 									       stale)) ||
@@ -371,7 +349,7 @@ static void unfence_through_path(struct attempt *attempt, int device, bool is_fi
 	attempt->result = UNFENCE_FAILED;
 }
 
-static bool check_path_leads_to_same_disk(struct attempt *attempt)
+static bool path_leads_to_disk(struct attempt *attempt)
 {
 	const struct transport *transport = attempt->transport;
 	const struct path *path = attempt->path;
@@ -379,21 +357,7 @@ static bool check_path_leads_to_same_disk(struct attempt *attempt)
 	if (path_is_unchanged(path) &&
 	    (!transport->leads_to || transport->leads_to(attempt->fd, path->wwid)))
 		return true;
-	return set_unfence_error(attempt, "%s does not respond, or now maps to a different disk",
-				 path->name);
-}
-
-static bool open_path_and_read_keys(struct attempt *attempt, const struct path *path)
-{
-	attempt->path = path;
-	attempt->transport = path_transport(path);
-	attempt->fd = attempt->transport->open(path->name);
-	if (attempt->fd < 0)
-		return false;
-	if (check_path_leads_to_same_disk(attempt) && read_keys(attempt))
-		return true;
-	close(attempt->fd);
-	return false;
+	return refuse(attempt, "%s does not respond, or now maps to a different disk", path->name);
 }
 
 enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk,
@@ -401,15 +365,17 @@ enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk
 				 char problem[VCS_RESERVE_TEXT_SIZE])
 {
 	struct attempt attempt = { .disk = disk, .result = UNFENCE_WAITING, .problem = problem };
-	const struct path *path;
 
-	set_unfence_error(&attempt, "the disk does not respond");
+	refuse(&attempt, "the disk does not respond");
 	/* Try all paths, because a path may report the keys but reject the other commands. */
-	for_each_path(path, paths) {
-		if (!open_path_and_read_keys(&attempt, path))
-			continue;
-		unfence_through_path(&attempt, device, is_first_disk);
-		close(attempt.fd);
+	for_each_in(path, paths->paths, paths->nr) {
+		autoclose int fd = path_transport(path)->open(path->name);
+
+		attempt.path = path;
+		attempt.transport = path_transport(path);
+		attempt.fd = fd;
+		if (fd >= 0 && path_leads_to_disk(&attempt) && read_keys(&attempt))
+			unfence_through_path(&attempt, device, is_first_disk);
 		if (attempt.result == UNFENCE_DONE)
 			break;
 	}

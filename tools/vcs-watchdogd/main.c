@@ -4,7 +4,6 @@
  * R6). The daemon does nothing else, because a stall of this process resets the node.
  */
 #include <err.h>
-#include <getopt.h>
 #include <linux/watchdog.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -12,14 +11,11 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/reboot.h>
-#include <syslog.h>
-#include <systemd/sd-daemon.h>
 #include <time.h>
-#include "lib/sys/daemon.h"
-#include "lib/sys/log.h"
 #include "lib/fence/reserve_device.h"
-#include "lib/sys/virtual_host.h"
 #include "lib/fence/watchdog_test.h"
+#include "lib/sys/daemon.h"
+#include "lib/sys/virtual_host.h"
 #include "watchdog.h"
 
 #define PING_MS	250
@@ -33,8 +29,6 @@
 
 #define PROBLEM_VIRTUAL \
 	"this host is a virtual machine, and pausing it would also pause its watchdog"
-
-enum { EXIT_USAGE = 2 };
 
 static const char usage_text[] = "usage: vcs-watchdogd [-f]\n"
 "\n"
@@ -80,9 +74,8 @@ static void ping_watchdog_or_reboot(void)
 	reboot(RB_AUTOBOOT);
 }
 
-static void on_fence_test_signal(int signo)
+static void on_fence_test_signal(int)
 {
-	(void)signo;
 	test_requested = true;
 }
 
@@ -150,29 +143,21 @@ static void run_watchdog_loop(int device, int signals)
 
 int main(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "foreground", no_argument, NULL, 'f' },
-		{ "help", no_argument, NULL, 'h' },
-		{ 0 }
-	};
-	bool foreground = false;
+	static const struct daemon description = { .name = "vcs-watchdogd", .usage = usage_text };
 	char type[32];
-	int c, device;
 
-	while ((c = getopt_long(argc, argv, "fh", options, NULL)) == 'f')
-		foreground = true;
-	if (c != -1 || optind < argc) {
-		fputs(usage_text, c == 'h' ? stdout : stderr);
-		return c == 'h' ? 0 : EXIT_USAGE;
-	}
-	device = reserve_device_open();
+	daemon_parse_args(&description, argc, argv);
+
+	int device = reserve_device_open();
+
 	if (flock(device, LOCK_EX | LOCK_NB))
 		errx(1, "another vcs-watchdogd is running");
 	is_virtual = host_is_virtual(type, sizeof(type));
-	daemon_init("vcs-watchdogd", foreground);
-	daemon_protect_from_starvation();
+
+	int signals = daemon_start_without_loop();
+
 	signal(SIGUSR1, on_fence_test_signal);
-	sd_notify(0, "READY=1");
-	run_watchdog_loop(device, daemon_open_signalfd(false));
+	daemon_ready();
+	run_watchdog_loop(device, signals);
 	return 0;
 }

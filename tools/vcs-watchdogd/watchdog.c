@@ -3,17 +3,13 @@
  * Selects a watchdog that can enforce the lease. The watchdog must reset the host if the kernel
  * hangs, keep running if this daemon is killed, and stop when the node leaves the cluster.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <linux/vcs_reserve.h>
 #include <linux/watchdog.h>
-#include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <syslog.h>
-#include <unistd.h>
 #include "lib/sys/file.h"
 #include "lib/sys/log.h"
 #include "lib/fence/watchdog_test.h"

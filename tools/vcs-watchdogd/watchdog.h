@@ -3,14 +3,10 @@
 #ifndef WATCHDOGD_WATCHDOG_H
 #define WATCHDOGD_WATCHDOG_H
 
-#include <stdbool.h>
-
-/*
- * Returns true if this daemon or an earlier instance has started a watchdog that is still running.
- */
+/* An earlier instance of this daemon may have started the watchdog. */
 bool watchdog_is_running(void);
 /* Returns the descriptor of a running watchdog, or -1 with the reason in @problem. */
-int watchdog_start(const char **problem);
+[[nodiscard]] int watchdog_start(const char **problem);
 void watchdog_stop(int fd);
 /* Record on disk that the watchdog fires too late, so that watchdog_start() fails from now on. */
 void watchdog_mark_too_slow(void);

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/fence/conf.h"
+#include "vcs-fenced/fenced.h"
 #include "test.h"
 
 static struct config *parse_conf_text(const char *text, char *error)
@@ -365,6 +365,33 @@ static void insecure_or_non_regular_file_is_refused(void **state)
 	assert_non_null(strstr(error, "No such file"));
 }
 
+static void every_directory_and_link_on_the_way_is_checked(void **state)
+{
+	static const struct {
+		const char *path, *culprit;
+	} cases[] = {
+		{ "safe/file", NULL }, { "safe/to-safe/./file", NULL }, { "safe/loop", NULL },
+		{ "missing/file", NULL }, { "open/file", "/open: " },
+		{ "safe/to-open", "/open: " }, { "safe/absolute/file", "/open: " },
+		{ "safe/through-open", "/open: " }, { "safe/to-safe/../open/file", "/open: " },
+		{ "safe/to-safe/to-safe/writable", "/safe/writable: " },
+	};
+	char dir[] = "/tmp/permissions.XXXXXX", text[CONFIG_ERROR_MAX], path[128];
+
+	assert_false(!mkdtemp(dir) || chdir(dir));
+	assert_false(system("umask 022; mkdir safe open; touch safe/file safe/writable open/file;"
+			    "chmod o+w open safe/writable; ln -s ../safe/file open/back; cd safe;"
+			    "ln -s ../safe to-safe; ln -s ./loop loop; ln -s ../open/file to-open;"
+			    "ln -s ${PWD%safe}open absolute; ln -s ../open/back through-open"));
+	for_each_of(c, cases) {
+		snprintf(path, sizeof(path), "%s/%s", dir, c->path);
+		if (path_is_writable_only_by_root(path, text, sizeof(text)) != !c->culprit ||
+		    (c->culprit && !strstr(text, c->culprit)))
+			fail_msg("wrong result for %s", c->path);
+	}
+	assert_false(system("rm -r safe open") || chdir("/") || rmdir(dir));
+}
+
 /* The daemon changes its working directory after it has resolved the path. */
 static void relative_config_path_still_works_after_chdir(void **state)
 {
@@ -418,6 +445,7 @@ int main(void)
 		cmocka_unit_test(too_many_options_are_refused),
 		cmocka_unit_test(error_messages_reveal_no_secret),
 		cmocka_unit_test(insecure_or_non_regular_file_is_refused),
+		cmocka_unit_test(every_directory_and_link_on_the_way_is_checked),
 		cmocka_unit_test(relative_config_path_still_works_after_chdir),
 		cmocka_unit_test(defaults_apply_to_named_devices),
 	};

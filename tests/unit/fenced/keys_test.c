@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* When a missing reservation key proves a fence (safety.rst, S3), against a simulated disk. */
-#define scsi_pr_in	disk_pr_in
-#define scsi_pr_out	disk_pr_out
-#define scsi_pr_open	disk_open
-#define path_init_from_sysfs	disk_init_path
 #include "lib/fence/keys.c"
-#include <errno.h>
+#include <endian.h>
 #include <fcntl.h>
+#include <scsi/sg.h>
 #include "lib/fence/device.h"
 #include "test.h"
 
 enum { OWN = 0xa1, OTHER, VICTIM, UNKNOWN, WRITE_EXCLUSIVE = 1 };
+/* Literal numbers from SPC-4. */
+enum { RESERVE_IN = 0x5e, READ_RESERVATION = 1, PREEMPT_AND_ABORT = 5, CONFLICT = 0x18 };
 
 static struct disk {
 	uint8_t type;
@@ -23,27 +22,24 @@ static char opened[64];
 static const char *reason;
 
 /* All disks have the same WWID, and sdx is offline. */
-bool disk_init_path(struct path *path, const char *name)
+bool __wrap_path_init_from_sysfs(struct path *path, const char *name)
 {
 	*path = (struct path){ .wwid = "naa.1" };
 	strcpy(path->name, name);
 	return true;
 }
 
-int disk_open(const char *name)
+int __wrap_scsi_pr_open(const char *name)
 {
 	strcat(opened, name);
 	return strcmp(name, "sdx") ? open("/dev/null", O_RDONLY) : -1;
 }
 
-int disk_pr_in(int, uint8_t action, void *reply, uint16_t len)
-{
-	uint8_t *bytes = memset(reply, 0, len);
+/* These return the length of the reply, or -1 for a reservation conflict. */
 
-	/* The limit of qemu-pr-helper, which passes on the commands of a virtual machine. */
-	if (len > 8192)
-		return -EIO;
-	if (action == SCSI_PR_READ_RESERVATION) {
+static int reserve_in(uint8_t action, uint8_t *bytes)
+{
+	if (action == READ_RESERVATION) {
 		bytes[7] = disk.type ? 16 : 0;
 		bytes[21] = disk.type;
 		return 8 + bytes[7];
@@ -55,18 +51,33 @@ int disk_pr_in(int, uint8_t action, void *reply, uint16_t len)
 	return 8 + bytes[7];
 }
 
-int disk_pr_out(int, const struct scsi_pr_out *command)
+static int reserve_out(uint8_t action, const uint64_t *keys)
 {
 	uint8_t *to = disk.keys;
 
-	assert_int_equal(command->action, SCSI_PR_PREEMPT_AND_ABORT);
-	assert_int_equal(command->key, OWN);
+	assert_int_equal(action, PREEMPT_AND_ABORT);
+	assert_int_equal(be64toh(keys[0]), OWN);
 	if (session_is_new)
-		return -EBADE;
+		return -1;
 	for (const uint8_t *key = disk.keys; *key; key++)
-		if (*key != command->action_key || disk.ignores_preempt)
+		if (*key != be64toh(keys[1]) || disk.ignores_preempt)
 			*to++ = *key;
 	*to = 0;
+	return 0;
+}
+
+int __wrap_ioctl(int, unsigned long, struct sg_io_hdr *io)
+{
+	/* The limit of qemu-pr-helper, which passes on the commands of a virtual machine. */
+	if (io->dxfer_len > 8192)
+		return -1;
+
+	int len = io->cmdp[0] == RESERVE_IN ? reserve_in(io->cmdp[1], io->dxferp) :
+					      reserve_out(io->cmdp[1], io->dxferp);
+
+	io->info = len < 0 ? SG_INFO_CHECK : SG_INFO_OK;
+	io->status = len < 0 ? CONFLICT : 0;
+	io->resid = io->dxfer_len - len;
 	return 0;
 }
 

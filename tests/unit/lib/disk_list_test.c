@@ -53,6 +53,7 @@ int __wrap_open(const char *path, int flags, ...)
 /* READ RESERVATION; type 7 is Write Exclusive, All Registrants. */
 int __wrap_ioctl(int fd, unsigned long request, struct sg_io_hdr *io)
 {
+	((char *)io->dxferp)[7] = reserved ? 16 : 0;
 	((char *)io->dxferp)[21] = reserved ? 7 : 0;
 	return 0;
 }

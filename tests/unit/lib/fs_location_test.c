@@ -246,9 +246,19 @@ static void test_filesystem_that_fsck_has_marked_is_still_shared(void **state)
 	assert_int_equal(super.kind, SUPER_SHARED);
 }
 
+static void test_generation_never_wraps_around(void **state)
+{
+	mount_first(0, ORIGINAL);
+	images[ORIGINAL].record.generation = UINT64_MAX;
+	images[ORIGINAL].record.crc = htole32(record_crc(&images[ORIGINAL].record));
+	assert_non_null(fs_location_move(ORIGINAL));
+	assert_int_equal(images[ORIGINAL].record.generation, UINT64_MAX);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_generation_never_wraps_around, setup),
 		cmocka_unit_test_setup(test_copy_is_refused_on_any_node_until_the_move, setup),
 		cmocka_unit_test_setup(test_copy_from_before_the_first_record_is_refused, setup),
 		cmocka_unit_test_setup(test_relabeled_copy_is_a_new_filesystem, setup),

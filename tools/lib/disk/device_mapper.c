@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The status ioctl of the device mapper. */
-#include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <sys/ioctl.h>
-#include <unistd.h>
+#include "lib/sys/cleanup.h"
 #include "device_mapper.h"
 
 int dm_query_target(const char *name, enum dm_query query, struct dm_target *target)
@@ -18,13 +16,13 @@ int dm_query_target(const char *name, enum dm_query query, struct dm_target *tar
 		.data_start = sizeof(request.head),
 		.flags = DM_NOFLUSH_FLAG | (query == DM_QUERY_TABLE ? DM_STATUS_TABLE_FLAG : 0),
 	} };
-	int fd = open("/dev/" DM_DIR "/" DM_CONTROL_NODE, O_RDONLY | O_CLOEXEC), err;
+	autoclose int fd = open("/dev/" DM_DIR "/" DM_CONTROL_NODE, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return -errno;
 	snprintf(request.head.name, sizeof(request.head.name), "%s", name);
-	err = ioctl(fd, DM_TABLE_STATUS, &request) ? -errno : 0;
-	close(fd);
+	if (ioctl(fd, DM_TABLE_STATUS, &request))
+		return -errno;
 	*target = request.target;
-	return request.head.flags & DM_BUFFER_FULL_FLAG ? -ENOBUFS : err;
+	return request.head.flags & DM_BUFFER_FULL_FLAG ? -ENOBUFS : 0;
 }

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Takes, holds and releases the claim on a GFS2 filesystem; see fs_claim.h. */
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <sys/stat.h>
-#include <unistd.h>
+#include "lib/sys/cleanup.h"
 #include "lib/sys/clock.h"
 #include "lib/cluster/dlm_group.h"
 #include "fs_claim.h"
@@ -53,7 +51,7 @@ uint32_t fs_claim_find_holder(const char *cluster, const char *name)
 	return user.is_claim ? user.nodeid : 0;
 }
 
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 static bool refuse(struct fs_claim *claim, const char *format, ...)
 {
 	va_list args;
@@ -239,23 +237,16 @@ int fs_claim_override(dev_t device)
 	struct flock lock = { .l_type = F_RDLCK, .l_start = device, .l_len = 1 };
 
 	mkdir(RUN_DIR, 0755);
-	int fd = open(OVERRIDE_PATH, O_RDONLY | O_CREAT, 0600);
 
-	if (fd < 0 || !fcntl(fd, F_OFD_SETLK, &lock))
-		return fd;
-	close(fd);
-	return -1;
+	autoclose int fd = open(OVERRIDE_PATH, O_RDONLY | O_CREAT, 0600);
+
+	return fd < 0 || fcntl(fd, F_OFD_SETLK, &lock) ? -1 : take_fd(fd);
 }
 
 bool fs_claim_is_overridden(dev_t device)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_start = device, .l_len = 1 };
-	int fd = open(OVERRIDE_PATH, O_RDONLY | O_CLOEXEC);
+	autoclose int fd = open(OVERRIDE_PATH, O_RDONLY | O_CLOEXEC);
 
-	if (fd < 0)
-		return false;
-	bool locked = !fcntl(fd, F_OFD_GETLK, &lock) && lock.l_type != F_UNLCK;
-
-	close(fd);
-	return locked;
+	return fd >= 0 && !fcntl(fd, F_OFD_GETLK, &lock) && lock.l_type != F_UNLCK;
 }

@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Reads, checks and writes the location record; see fs_location.h. */
 #include <endian.h>
-#include <limits.h>
 #include <poll.h>
-#include <stdio.h>
+#include <stdckdint.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <time.h>
 #include <zlib.h>
-#include "identity.h"
-#include "lib/sys/file.h"
-#include "fs_location.h"
-#include "gfs2_disk.h"
-#include "gfs2_super.h"
 #include "lib/cluster/record_dirs.h"
+#include "fs_location.h"
+#include "gfs2_super.h"
+#include "identity.h"
+#include "paths.h"
 
 /* Before the heartbeats and the marker, in the space that mkfs.gfs2 fills with zeros. */
 #define RECORD_OFFSET	(GFS2_SB_ADDR * GFS2_BASIC_BLOCK - 3 * DISK_ALIGN)
@@ -41,7 +38,7 @@ union record {
 	uint8_t bytes[DISK_ALIGN];
 } __attribute__((aligned(DISK_ALIGN)));
 
-_Static_assert(sizeof(union record) == DISK_ALIGN, "the record must fit in one block");
+static_assert(sizeof(union record) == DISK_ALIGN, "the record must fit in one block");
 
 struct location {
 	enum {
@@ -118,18 +115,12 @@ static void encode_record(union record *record, uint32_t owner, uint64_t generat
 static bool filesystem_read(struct filesystem *fs, dev_t device)
 {
 	struct gfs2_super super;
-	char sysfs_dir[64];
-	struct disk disk;
+	union record record;
+	DEFINE_DISK(disk);
 
 	memset(fs, 0, sizeof(*fs));
-	if (!gfs2_super_read(device, &super) || super.kind == SUPER_NONE ||
-	    !disk_open(&disk, device, false))
-		return false;
-	union record record;
-	bool ok = disk.read(&disk, RECORD_OFFSET, &record, sizeof(record));
-
-	disk_close(&disk);
-	if (!ok)
+	if (!disk_open(&disk, device, false) || !gfs2_super_read_disk(&disk, &super) ||
+	    super.kind == SUPER_NONE || !disk.read(&disk, RECORD_OFFSET, &record, sizeof(record)))
 		return false;
 	fs->owner = crc32(0, super.uuid, sizeof(super.uuid));
 	fs->owner = crc32(fs->owner, (void *)super.cluster, strlen(super.cluster) + 1);
@@ -138,34 +129,28 @@ static bool filesystem_read(struct filesystem *fs, dev_t device)
 
 	snprintf(fs->memory_path, sizeof(fs->memory_path), STATE_DIR "/%s.%s.location",
 		 super.cluster, super.name);
-	FILE *file = fopen(fs->memory_path, "re");
 
-	if (file) {
-		if (fread(&fs->memory, sizeof(fs->memory), 1, file))
-			decode_record(&fs->remembered, &fs->memory, fs->owner);
-		fclose(file);
-	}
+	auto_release(fclose) FILE *file = fopen(fs->memory_path, "re");
 
-	snprintf(sysfs_dir, sizeof(sysfs_dir), "/sys/dev/block/%u:%u", major(device),
-		 minor(device));
-	disk_identity_read(&fs->actual, sysfs_dir);
+	if (file && fread(&fs->memory, sizeof(fs->memory), 1, file))
+		decode_record(&fs->remembered, &fs->memory, fs->owner);
+	disk_identity_read(&fs->actual, sysfs_link(device).text);
 	return true;
 }
 
 static const char *write_record(const struct filesystem *fs, dev_t device)
 {
 	union record record;
-	struct disk disk;
+	DEFINE_DISK(disk);
 
 	if (fs->recorded.state == RECORD_FOREIGN)
 		return "the space before the superblock contains other data";
 	encode_record(&record, fs->owner, fs->recorded.generation, &fs->recorded.identity);
 	if (!disk_open(&disk, device, true))
 		return "cannot open the disk for writing";
-	bool ok = disk.write(&disk, RECORD_OFFSET, &record, sizeof(record)) && disk.sync(&disk);
-
-	disk_close(&disk);
-	return ok ? NULL : "cannot write to the disk";
+	if (!disk.write(&disk, RECORD_OFFSET, &record, sizeof(record)) || !disk.sync(&disk))
+		return "cannot write to the disk";
+	return NULL;
 }
 
 static bool differs_from_last_mount(const struct filesystem *fs)
@@ -243,14 +228,16 @@ const char *fs_location_add(dev_t device)
 const char *fs_location_move(dev_t device)
 {
 	struct filesystem fs;
+	uint64_t generation;
 
 	if (!filesystem_read(&fs, device))
 		return "cannot read the disk";
 	if (check_versions(&fs))
 		return check_versions(&fs);
+	if (ckd_add(&generation, MAX(fs.recorded.generation, fs.remembered.generation), 1))
+		return "the generation of its location record cannot be raised";
 	/* The clock outranks the generations of moves that only other nodes remember. */
-	fs.recorded.generation = MAX(MAX(fs.recorded.generation, fs.remembered.generation) + 1,
-				     (uint64_t)time(NULL));
+	fs.recorded.generation = MAX(generation, (uint64_t)time(NULL));
 	fs.recorded.identity = fs.actual;
 	return write_record(&fs, device) ?: remember_location(&fs);
 }

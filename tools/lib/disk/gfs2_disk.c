@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Direct I/O on a block device. */
-#include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/sysmacros.h>
-#include <unistd.h>
 #include "lib/sys/file.h"
 #include "gfs2_disk.h"
 
 static bool read_device(struct disk *disk, uint64_t offset, void *data, size_t len)
 {
-	ssize_t got;
-
 	while (len) {
-		got = pread(disk->fd, data, len, offset);
+		ssize_t got = pread(disk->fd, data, len, offset);
+
 		if (got < 0 && errno == EINTR)
 			continue;
 		if (got <= 0)
@@ -51,40 +46,33 @@ bool disk_find_path(char path[DISK_PATH_MAX], dev_t device)
 	return true;
 }
 
-static bool disk_is_writable(struct disk *disk)
-{
-	int read_only = 0;
-
-	/* Most drivers let a read-only device be opened for writing, and fail only the writes. */
-	if (!ioctl(disk->fd, BLKROGET, &read_only) && read_only) {
-		errno = EROFS;
-		return false;
-	}
-	return true;
-}
-
-bool disk_open(struct disk *disk, dev_t device, bool writable)
+bool disk_open(struct disk *disk, dev_t device, bool writes)
 {
 	char path[DISK_PATH_MAX];
-	off_t size;
+	int read_only = 0;
 
 	*disk = (struct disk){ .fd = -1, .read = read_device,
 			       .write = write_device, .sync = sync_device };
 	if (!disk_find_path(path, device))
 		return false;
-	disk->fd = open(path, (writable ? O_RDWR : O_RDONLY) | O_DIRECT | O_CLOEXEC);
-	if (disk->fd < 0)
+
+	autoclose int fd = open(path, (writes ? O_RDWR : O_RDONLY) | O_DIRECT | O_CLOEXEC);
+	off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
+
+	if (size <= 0)
 		return false;
-	size = lseek(disk->fd, 0, SEEK_END);
-	if (size > 0 && (!writable || disk_is_writable(disk))) {
-		disk->size = size;
-		return true;
+	/* Most drivers let a read-only device be opened for writing, and fail only the writes. */
+	if (writes && !ioctl(fd, BLKROGET, &read_only) && read_only) {
+		errno = EROFS;
+		return false;
 	}
-	close(disk->fd);
-	return false;
+	disk->size = size;
+	disk->fd = take_fd(fd);
+	return true;
 }
 
 void disk_close(struct disk *disk)
 {
-	close(disk->fd);
+	release_fd(&disk->fd);
+	disk->fd = -1;
 }

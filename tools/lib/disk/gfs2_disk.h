@@ -3,7 +3,6 @@
 #ifndef LIB_GFS2_DISK_H
 #define LIB_GFS2_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -26,7 +25,10 @@ struct disk {
 /* Sets @path to the /dev path of @device. On failure, leaves @path unchanged. */
 bool disk_find_path(char path[DISK_PATH_MAX], dev_t device);
 /* Returns false on failure. If the disk is read-only and @writes is set, errno is then EROFS. */
-bool disk_open(struct disk *disk, dev_t device, bool writes);
+[[nodiscard]] bool disk_open(struct disk *disk, dev_t device, bool writes);
+/* Preserves errno. The disk need not be open. */
 void disk_close(struct disk *disk);
+
+#define DEFINE_DISK(name)	struct disk name __attribute__((cleanup(disk_close))) = { .fd = -1 }
 
 #endif

@@ -47,10 +47,12 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 	return NULL;
 }
 
+/* Returns NULL or an error message. */
+typedef const char *(*dirent_fn)(uint64_t inode, const char *name, size_t len, void *arg);
+
 struct dir_walk {
 	struct layout *layout;
-	/* Called for each directory entry. Returns NULL or an error message. */
-	const char *(*fn)(const struct gfs2_dirent *entry, const char *name, size_t len, void *arg);
+	dirent_fn fn;
 	void *arg;
 	uint32_t nr_entries;	/* directory entries found so far */
 };
@@ -77,7 +79,8 @@ static const char *walk_dirent_block(struct dir_walk *walk, const uint8_t *data,
 		if (!name_len)
 			return corrupt_index_text;
 		walk->nr_entries++;
-		error = walk->fn(entry, (const char *)(entry + 1), name_len, walk->arg);
+		error = walk->fn(be64toh(entry->de_inum.no_addr), (const char *)(entry + 1),
+				 name_len, walk->arg);
 	}
 	return error;
 }
@@ -111,10 +114,7 @@ static const char *walk_dir_leaf_blocks(struct dir_walk *walk, const struct gfs2
 	return error;
 }
 
-static const char *walk_dir_entries(struct layout *layout, uint64_t at,
-				    const char *(*fn)(const struct gfs2_dirent *entry,
-						      const char *name, size_t len, void *arg),
-				    void *arg)
+static const char *walk_dir_entries(struct layout *layout, uint64_t at, dirent_fn fn, void *arg)
 {
 	uint8_t data[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
 	struct dir_walk walk = { .layout = layout, .fn = fn, .arg = arg };
@@ -130,30 +130,27 @@ static const char *walk_dir_entries(struct layout *layout, uint64_t at,
 	return walk_dirent_block(&walk, data, sizeof(*inode));
 }
 
-static const char *match_jindex_entry(const struct gfs2_dirent *entry, const char *name,
-				      size_t len, void *arg)
+static const char *match_jindex_entry(uint64_t inode, const char *name, size_t len, void *arg)
 {
 	if (len == strlen("jindex") && !memcmp(name, "jindex", len))
-		*(uint64_t *)arg = be64toh(entry->de_inum.no_addr);
+		*(uint64_t *)arg = inode;
 	return NULL;
 }
 
-static const char *record_journal_inode(const struct gfs2_dirent *entry, const char *name,
-					size_t len, void *arg)
+static const char *record_journal_inode(uint64_t inode, const char *name, size_t len, void *arg)
 {
 	struct layout *layout = arg;
 	char expected[16];
-	unsigned int i;
 
 	if (name[0] == '.')
 		return NULL;
-	for (i = 0; i < LAYOUT_JOURNALS_MAX; i++) {
+	for (unsigned int i = 0; i < LAYOUT_JOURNALS_MAX; i++) {
 		if ((size_t)snprintf(expected, sizeof(expected), "journal%u", i) != len ||
 		    memcmp(expected, name, len))
 			continue;
 		if (layout->journals[i])
 			return corrupt_index_text;
-		layout->journals[i] = be64toh(entry->de_inum.no_addr);
+		layout->journals[i] = inode;
 		layout->nr_journals++;
 		return NULL;
 	}
@@ -163,18 +160,16 @@ static const char *record_journal_inode(const struct gfs2_dirent *entry, const c
 const char *layout_read(struct layout *layout, struct disk *disk)
 {
 	uint64_t master, index = 0;
-	const char *error;
-	unsigned int i;
 
 	*layout = (struct layout){ .disk = disk };
-	error = read_super(layout, &master);
-	if (!error)
-		error = walk_dir_entries(layout, master, match_jindex_entry, &index);
-	if (!error)
-		error = walk_dir_entries(layout, index, record_journal_inode, layout);
+
+	const char *error = read_super(layout, &master) ?:
+			    walk_dir_entries(layout, master, match_jindex_entry, &index) ?:
+			    walk_dir_entries(layout, index, record_journal_inode, layout);
+
 	if (error)
 		return error;
-	for (i = 0; i < layout->nr_journals; i++)
+	for (unsigned int i = 0; i < layout->nr_journals; i++)
 		if (!layout->journals[i])
 			return "a journal is missing from the journal index";
 	return layout->nr_journals ? NULL : "the filesystem has no journals";
@@ -192,12 +187,11 @@ const char *layout_open_journal(struct layout_journal *journal, struct layout *l
 	if (!read_metadata_block(layout, journal->inode, journal->levels[0], GFS2_METATYPE_DI))
 		return "cannot read the journal inode";
 	size = be64toh(inode->di_size);
-	journal->blocks = size / layout->block_size;
 	journal->height = be16toh(inode->di_height);
-	if (!S_ISREG(be32toh(inode->di_mode)) || size < JOURNAL_MIN ||
-	    size > JOURNAL_MAX || size % layout->block_size ||
-	    !journal->height || journal->height > LAYOUT_HEIGHT_MAX)
+	if (!S_ISREG(be32toh(inode->di_mode)) || size < JOURNAL_MIN || size > JOURNAL_MAX ||
+	    size % layout->block_size || !journal->height || journal->height > LAYOUT_HEIGHT_MAX)
 		return "invalid journal inode";
+	journal->blocks = size / layout->block_size;
 	return NULL;
 }
 

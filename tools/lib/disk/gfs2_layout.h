@@ -28,17 +28,16 @@ struct layout_journal {
 	 * @levels holds the blocks, and @at holds their disk addresses.
 	 */
 	uint64_t at[LAYOUT_HEIGHT_MAX];
-	uint8_t levels[LAYOUT_HEIGHT_MAX][LAYOUT_BLOCK_MAX]
-		__attribute__((aligned(DISK_ALIGN)));
+	uint8_t levels[LAYOUT_HEIGHT_MAX][LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
 };
 
 /* Checks for a GFS2 metadata header of @type, a GFS2_METATYPE_* value. */
 bool layout_block_has_type(const void *block, uint32_t type);
 /* layout_read() and layout_open_journal() return NULL on success, or an error message. */
-const char *layout_read(struct layout *layout, struct disk *disk);
-const char *layout_open_journal(struct layout_journal *journal, struct layout *layout,
-				unsigned int number);
+[[nodiscard]] const char *layout_read(struct layout *layout, struct disk *disk);
+[[nodiscard]] const char *layout_open_journal(struct layout_journal *journal, struct layout *layout,
+					      unsigned int number);
 /* Returns the disk block that holds logical block @number of the journal, or 0 on error. */
-uint64_t layout_map_block(struct layout_journal *journal, uint32_t number);
+[[nodiscard]] uint64_t layout_map_block(struct layout_journal *journal, uint32_t number);
 
 #endif

@@ -3,7 +3,6 @@
 #ifndef LIB_GFS2_MOUNTS_H
 #define LIB_GFS2_MOUNTS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* A GFS2 mount. The strings are valid only during the gfs2_mounts_find() callback. */

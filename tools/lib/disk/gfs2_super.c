@@ -9,25 +9,20 @@
 
 #define SUPERBLOCK_OFFSET	(GFS2_SB_ADDR * GFS2_BASIC_BLOCK)
 
-bool gfs2_super_read(dev_t device, struct gfs2_super *super)
+bool gfs2_super_read_disk(struct disk *disk, struct gfs2_super *super)
 {
-	union {
+	alignas(DISK_ALIGN) union {
 		struct gfs2_sb sb;
 		uint8_t bytes[DISK_ALIGN];
-	} block __attribute__((aligned(DISK_ALIGN))) = { .bytes = { 0 } };
+	} block = { .bytes = {} };
 	char table[GFS2_LOCKNAME_LEN + 1];
-	struct disk disk;
 
 	memset(super, 0, sizeof(*super));
-	errno = ENOMEDIUM;	/* reported for an empty device, which does not set errno */
-	if (!disk_open(&disk, device, false))
+	if (disk->size >= SUPERBLOCK_OFFSET + sizeof(block) &&
+	    !disk->read(disk, SUPERBLOCK_OFFSET, &block, sizeof(block)))
 		return false;
-	bool ok = disk.size < SUPERBLOCK_OFFSET + sizeof(block) ||
-		  disk.read(&disk, SUPERBLOCK_OFFSET, &block, sizeof(block));
-
-	disk_close(&disk);
-	if (!ok || !layout_block_has_type(&block, GFS2_METATYPE_SB))
-		return ok;
+	if (!layout_block_has_type(&block, GFS2_METATYPE_SB))
+		return true;
 
 	/* While it runs, fsck.gfs2 replaces "lock_" with "fsck_". */
 	super->kind = strcmp(block.sb.sb_lockproto, "lock_nolock") &&
@@ -44,4 +39,13 @@ bool gfs2_super_read(dev_t device, struct gfs2_super *super)
 	strcpy(super->cluster, strsep(&name, ":"));
 	strcpy(super->name, name ?: "");
 	return true;
+}
+
+bool gfs2_super_read(dev_t device, struct gfs2_super *super)
+{
+	DEFINE_DISK(disk);
+
+	memset(super, 0, sizeof(*super));
+	errno = ENOMEDIUM;	/* reported for an empty device, which does not set errno */
+	return disk_open(&disk, device, false) && gfs2_super_read_disk(&disk, super);
 }

@@ -4,9 +4,7 @@
 #define LIB_GFS2_SUPER_H
 
 #include <linux/gfs2_ondisk.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <sys/types.h>
+#include "gfs2_disk.h"
 
 struct gfs2_super {
 	enum {
@@ -25,5 +23,6 @@ struct gfs2_super {
  * returns false and sets errno.
  */
 [[nodiscard]] bool gfs2_super_read(dev_t device, struct gfs2_super *super);
+[[nodiscard]] bool gfs2_super_read_disk(struct disk *disk, struct gfs2_super *super);
 
 #endif

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "heartbeat.h"
 
-_Static_assert(sizeof(struct heartbeat_block) == DISK_ALIGN, "the next block is the disk marker");
+static_assert(sizeof(struct heartbeat_block) == DISK_ALIGN, "the next block is the disk marker");
 
 static bool heartbeat_slot_is_used(const struct heartbeat_slot *slot)
 {

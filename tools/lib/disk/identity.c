@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Derives the identity of a block device from sysfs and from the labels of LVM. */
-#include <glob.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include "identity.h"
-#include "lib/sys/file.h"
-#include "gfs2_disk.h"
+#include "lib/sys/array.h"
 #include "lib/sys/siphash.h"
+#include "gfs2_disk.h"
+#include "identity.h"
+#include "paths.h"
 
 #define WHOLE_DEVICE	0
 #define ID_MAX		256
@@ -28,8 +24,8 @@ static uint64_t hash(const void *data, size_t len)
 
 static bool add_fact(struct disk_identity *identity, struct disk_fact fact)
 {
-	for (uint32_t i = 0; i < identity->nr; i++)
-		if (identity->facts[i].part == fact.part && identity->facts[i].place == fact.place)
+	for_each_in(known, identity->facts, identity->nr)
+		if (known->part == fact.part && known->place == fact.place)
 			return false;
 	if (identity->nr == IDENTITY_FACTS_MAX)
 		memmove(identity->facts, identity->facts + 1, --identity->nr * sizeof(fact));
@@ -46,24 +42,23 @@ static void add_place(struct disk_identity *identity, uint64_t part, const char 
 	add_fact(identity, (struct disk_fact){ part, hash(place, len) });
 }
 
-static bool read_lv_uuid(char uuid[ID_MAX], const char *dir)
+static bool is_logical_volume(const struct block_device *device)
 {
-	return file_read_line(uuid, ID_MAX, "%s/dm/uuid", dir) && !strncmp(uuid, "LVM-", 4);
+	return !strncmp(device->dm_uuid, "LVM-", 4);
 }
 
-static bool read_pv_uuid(uint64_t *part, const char *dir)
+static bool read_pv_uuid(uint64_t *part, const char *link)
 {
-	char data[DISK_ALIGN] __attribute__((aligned(DISK_ALIGN))), path[PATH_MAX + 8];
-	struct disk disk;
+	alignas(DISK_ALIGN) char data[DISK_ALIGN];
+	char path[PATH_MAX + 8];
+	DEFINE_DISK(disk);
 	dev_t device;
 
-	snprintf(path, sizeof(path), "%s/dev", dir);
-	if (!file_read_devno(&device, path) || !disk_open(&disk, device, false))
+	snprintf(path, sizeof(path), "%s/dev", link);
+	if (!file_read_devno(&device, path) || !disk_open(&disk, device, false) ||
+	    !disk.read(&disk, 0, data, sizeof(data)))
 		return false;
-	bool ok = disk.read(&disk, 0, data, sizeof(data));
-
-	disk_close(&disk);
-	for (char *sector = data; ok && sector < data + PV_LABEL_END; sector += SECTOR_SIZE) {
+	for (char *sector = data; sector < data + PV_LABEL_END; sector += SECTOR_SIZE) {
 		if (memcmp(sector, "LABELONE", 8))
 			continue;
 		*part = hash(sector + PV_UUID_OFFSET, PV_UUID_LEN);
@@ -72,70 +67,53 @@ static bool read_pv_uuid(uint64_t *part, const char *dir)
 	return false;
 }
 
-static glob_t find_slaves(const char *dir)
-{
-	char pattern[PATH_MAX + 16];
-	glob_t slaves = { 0 };
-
-	snprintf(pattern, sizeof(pattern), "%s/slaves/*", dir);
-	glob(pattern, 0, NULL, &slaves);
-	return slaves;
-}
-
-static void add_device(struct disk_identity *identity, uint64_t part, const char *path,
+static void add_device(struct disk_identity *identity, uint64_t part, const char *link,
 		       unsigned int partition);
 
 /* Thin pools, mirrors and pvmove put hidden logical volumes between a volume and its disks. */
-static void add_physical_volumes(struct disk_identity *identity, const char *dir)
+static void add_physical_volumes(struct disk_identity *identity, const struct block_device *volume)
 {
-	glob_t slaves = find_slaves(dir);
-	char uuid[ID_MAX];
-	uint64_t part;
+	for (const char **link = volume->slaves; *link; link++) {
+		DEFINE_BLOCK_DEVICE(slave);
+		uint64_t part;
 
-	for (size_t i = 0; i < slaves.gl_pathc; i++) {
-		if (read_lv_uuid(uuid, slaves.gl_pathv[i]))
-			add_physical_volumes(identity, slaves.gl_pathv[i]);
-		else if (read_pv_uuid(&part, slaves.gl_pathv[i]))
-			add_device(identity, part, slaves.gl_pathv[i], 0);
+		if (block_device_read(&slave, *link) && !slave.partition &&
+		    is_logical_volume(&slave))
+			add_physical_volumes(identity, &slave);
+		else if (read_pv_uuid(&part, *link))
+			add_device(identity, part, *link, 0);
 	}
-	globfree(&slaves);
 }
 
-static void add_device(struct disk_identity *identity, uint64_t part, const char *path,
+static void add_device(struct disk_identity *identity, uint64_t part, const char *link,
 		       unsigned int partition)
 {
 	static const char *const id_files[] = {
 		"wwid", "device/wwid", "serial", "loop/backing_file"
 	};
-	char dir[PATH_MAX], id[ID_MAX];
+	DEFINE_BLOCK_DEVICE(device);
+	char id[ID_MAX];
 
-	if (!realpath(path, dir))
+	if (!block_device_read(&device, link))
 		return;
-	if (file_read_line(id, sizeof(id), "%s/partition", dir)) {
-		partition = atoi(id);
-		*strrchr(dir, '/') = '\0';
-	}
-	if (read_lv_uuid(id, dir)) {
-		add_place(identity, part, id, partition);
-		add_physical_volumes(identity, dir);
+	partition = device.partition ?: partition;
+	if (is_logical_volume(&device)) {
+		add_place(identity, part, device.dm_uuid, partition);
+		add_physical_volumes(identity, &device);
 		return;
 	}
 	/* kpartx maps the partitions of a multipath device. */
-	if (!strncmp(id, "part", 4))
-		partition = atoi(id + 4);
-
+	if (!strncmp(device.dm_uuid, "part", 4))
+		partition = atoi(device.dm_uuid + 4);
 	/* Multipath, MD and the like are wherever their disks are. */
-	glob_t slaves = find_slaves(dir);
-
-	for (size_t i = 0; i < slaves.gl_pathc; i++)
-		add_device(identity, part, slaves.gl_pathv[i], partition);
-	if (!slaves.gl_pathc) {
-		for (size_t i = 0; i < sizeof(id_files) / sizeof(*id_files); i++)
-			if (file_read_line(id, sizeof(id), "%s/%s", dir, id_files[i]))
-				break;
-		add_place(identity, part, id, partition);
-	}
-	globfree(&slaves);
+	for (const char **slave = device.slaves; *slave; slave++)
+		add_device(identity, part, *slave, partition);
+	if (*device.slaves)
+		return;
+	for_each_of(file, id_files)
+		if (file_read_line(id, sizeof(id), "%s/%s", device.dir, *file))
+			break;
+	add_place(identity, part, id, partition);
 }
 
 void disk_identity_read(struct disk_identity *identity, const char *sysfs_dir)
@@ -149,8 +127,8 @@ static bool part_is_elsewhere(const struct disk_identity *a, const struct disk_i
 {
 	bool common = false;
 
-	for (const struct disk_fact *x = a->facts; x < a->facts + a->nr; x++) {
-		for (const struct disk_fact *y = b->facts; y < b->facts + b->nr; y++) {
+	for_each_in(x, a->facts, a->nr) {
+		for_each_in(y, b->facts, b->nr) {
 			if (x->part != part || y->part != part)
 				continue;
 			if (x->place == y->place)

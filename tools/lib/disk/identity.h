@@ -13,7 +13,6 @@
 #ifndef LIB_DISK_IDENTITY_H
 #define LIB_DISK_IDENTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define IDENTITY_FACTS_MAX	250

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/* Commands to multipathd. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

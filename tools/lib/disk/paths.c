@@ -1,14 +1,33 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Finds the paths to shared disks in sysfs. Nothing here sends a command to a disk. */
 #include <glob.h>
-#include <libgen.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include "lib/sys/file.h"
+#include <sys/sysmacros.h>
 #include "paths.h"
 
 #define NVME_PREFIX	"nvme-"
+
+struct sysfs_link sysfs_link(dev_t device)
+{
+	struct sysfs_link link;
+
+	snprintf(link.text, sizeof(link.text), "/sys/dev/block/%u:%u", major(device),
+		 minor(device));
+	return link;
+}
+
+bool block_device_read(struct block_device *device, const char *link)
+{
+	if (!realpath(link, device->dir))
+		return false;
+	device->partition = file_read_number(0, "%s/partition", device->dir);
+	if (device->partition)
+		*strrchr(device->dir, '/') = '\0';
+	device->name = basename(device->dir);
+	file_read_line(device->dm_uuid, sizeof(device->dm_uuid), "%s/dm/uuid", device->dir);
+	device->slaves = file_glob("%s/slaves/*", device->dir);
+	return true;
+}
 
 bool path_init_from_sysfs(struct path *path, const char *name)
 {
@@ -75,17 +94,12 @@ struct path_list path_list_filter_by_wwid(const struct path_list *list, const ch
 
 bool path_find_multipath_map(const struct path *path, char map[PATH_NAME_SIZE])
 {
-	char pattern[64 + PATH_NAME_SIZE], uuid[sizeof(MAP_UUID_PREFIX)];
-	glob_t holders;
-	bool found;
+	autofree const char **holders = file_glob("/sys/block/%s/holders/dm-*", path->name);
+	char uuid[sizeof(MAP_UUID_PREFIX)];
 
-	snprintf(pattern, sizeof(pattern), "/sys/block/%s/holders/dm-*", path->name);
-	if (glob(pattern, 0, NULL, &holders))
+	if (!*holders || !file_read_line(uuid, sizeof(uuid), "%s/dm/uuid", *holders) ||
+	    strcmp(uuid, MAP_UUID_PREFIX))
 		return false;
-	found = file_read_line(uuid, sizeof(uuid), "%s/dm/uuid", holders.gl_pathv[0]) &&
-		!strcmp(uuid, MAP_UUID_PREFIX);
-	if (found)
-		snprintf(map, PATH_NAME_SIZE, "%s", basename(holders.gl_pathv[0]));
-	globfree(&holders);
-	return found;
+	snprintf(map, PATH_NAME_SIZE, "%s", basename(*holders));
+	return true;
 }

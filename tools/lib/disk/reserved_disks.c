@@ -3,22 +3,11 @@
  * Checks that the disks under a block device are protected by reservation fencing. Partitions,
  * logical volumes and multipath devices are resolved through sysfs.
  */
-#include <errno.h>
-#include <glob.h>
-#include <limits.h>
 #include <linux/vcs.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/sysmacros.h>
-#include <unistd.h>
-#include "lib/sys/file.h"
+#include "paths.h"
 #include "reserved_disks.h"
 #include "scsi_pr.h"
-
-/* The reply to READ RESERVATION, SPC-4 6.15.3. */
-#define REPLY_LEN		24
-#define REPLY_TYPE_OFFSET	21
 
 #define WWID_SIZE		96
 
@@ -32,36 +21,30 @@ struct walk {
 /* Returns true if the disk is online and has the reservation type that vcs_reserve uses. */
 static bool disk_is_reserved(const char *name)
 {
-	int fd = scsi_pr_open(name), len;
-	uint8_t reply[REPLY_LEN];
+	autoclose int fd = scsi_pr_open(name);
 
-	if (fd < 0)
-		return false;
-	len = scsi_pr_in(fd, SCSI_PR_READ_RESERVATION, reply, sizeof(reply));
-	close(fd);
-	return len > 0 && reply[REPLY_TYPE_OFFSET] == SCSI_PR_WRITE_EXCLUSIVE_ALL;
+	return fd >= 0 && scsi_pr_read_type(fd) == SCSI_PR_WRITE_EXCLUSIVE_ALL;
 }
 
 static bool disk_list_contains_wwid(const struct walk *walk, const char *name)
 {
 	char listed[2 * WWID_SIZE];
-	unsigned int i;
 
-	for (i = 0; file_read_line(listed, sizeof(listed), "%s/%u", walk->dir, i); i++)
+	for (int i = 0; file_read_line(listed, sizeof(listed), "%s/%d", walk->dir, i); i++)
 		if (!strcmp(listed, name))
 			return true;
 	return false;
 }
 
-static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_dir)
+static bool disk_is_listed_or_exempt(const struct walk *walk, const struct block_device *disk)
 {
-	const char *device = strrchr(sysfs_dir, '/') + 1;
+	const char *device = disk->name;
 	bool is_nvme = !strncmp(device, "nvme", 4);
 	char wwid[WWID_SIZE], name[WWID_SIZE + 8];
 
 	if (!walk->has_disks && (is_nvme || !disk_is_reserved(device)))
 		return true;
-	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", sysfs_dir,
+	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", disk->dir,
 			    is_nvme ? "wwid" : "device/wwid")) {
 		snprintf(walk->reason, DISK_REASON_MAX,
 			 "%.40s is not a SCSI or NVMe disk with a WWID, so reservations cannot protect it",
@@ -82,33 +65,23 @@ static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_
 	return false;
 }
 
-static bool underlying_disks_are_cluster_disks(const struct walk *walk, const char *path)
+static bool underlying_disks_are_cluster_disks(const struct walk *walk, const char *link)
 {
-	char sysfs_dir[PATH_MAX], pattern[PATH_MAX + 16], number[16];
-	glob_t slaves;
-	bool all;
-	size_t i;
-	int ret;
+	DEFINE_BLOCK_DEVICE(device);
 
-	snprintf(walk->reason, DISK_REASON_MAX, "cannot read %.200s", path);
-	if (!realpath(path, sysfs_dir))
+	snprintf(walk->reason, DISK_REASON_MAX, "cannot read %.200s", link);
+	if (!block_device_read(&device, link))
 		return !walk->has_disks;
-	if (file_read_line(number, sizeof(number), "%s/partition", sysfs_dir))
-		*strrchr(sysfs_dir, '/') = '\0';
-	snprintf(pattern, sizeof(pattern), "%s/slaves/*", sysfs_dir);
-	ret = glob(pattern, 0, NULL, &slaves);
-	if (ret)
-		return ret == GLOB_NOMATCH && disk_is_listed_or_exempt(walk, sysfs_dir);
-	for (i = 0, all = true; all && i < slaves.gl_pathc; i++)
-		all = underlying_disks_are_cluster_disks(walk, slaves.gl_pathv[i]);
-	globfree(&slaves);
-	return all;
+	for (const char **slave = device.slaves; *slave; slave++)
+		if (!underlying_disks_are_cluster_disks(walk, *slave))
+			return false;
+	return *device.slaves || disk_is_listed_or_exempt(walk, &device);
 }
 
 bool device_uses_only_cluster_disks(const char *cluster, dev_t device, char *reason)
 {
 	struct walk walk = { .cluster = cluster, .reason = reason };
-	char path[64], first[2];
+	char first[2];
 
 	snprintf(walk.dir, sizeof(walk.dir), "/sys/cluster/%s/disks", cluster);
 	/* Without this directory, the node has left the cluster, so nothing can be mounted. */
@@ -122,6 +95,5 @@ bool device_uses_only_cluster_disks(const char *cluster, dev_t device, char *rea
 			 walk.dir);
 		return false;
 	}
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
-	return underlying_disks_are_cluster_disks(&walk, path);
+	return underlying_disks_are_cluster_disks(&walk, sysfs_link(device).text);
 }

@@ -8,7 +8,6 @@
 #ifndef LIB_RESERVED_DISKS_H
 #define LIB_RESERVED_DISKS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define DISK_REASON_MAX	320
@@ -20,6 +19,6 @@
  *
  * Returns false, and sets @reason, if a disk is rejected or cannot be checked.
  */
-bool device_uses_only_cluster_disks(const char *cluster, dev_t device, char *reason);
+[[nodiscard]] bool device_uses_only_cluster_disks(const char *cluster, dev_t device, char *reason);
 
 #endif

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Sends the SCSI commands for persistent reservations through the SG_IO ioctl. */
 #include <endian.h>
-#include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <scsi/scsi.h>
 #include <scsi/sg.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include "lib/sys/file.h"
 #include "scsi_pr.h"
+
+enum pr_in_action : uint8_t { READ_KEYS, READ_RESERVATION, REPORT_CAPABILITIES };
 
 #define PR_IN_MS		5000
 /* The timeout is long, because PREEMPT AND ABORT waits for the commands that it aborts. */
@@ -56,13 +55,12 @@ bool scsi_disk_is_lio(const char *name, const char *wwid)
 
 int scsi_pr_open(const char *name)
 {
-	char path[NAME_MAX + 8], state[16];
+	char state[16];
 
 	if (!file_read_line(state, sizeof(state), "/sys/block/%s/device/state", name) ||
 	    strcmp(state, "running"))
 		return -1;
-	snprintf(path, sizeof(path), "/dev/%s", name);
-	return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	return file_open(O_RDONLY | O_NONBLOCK, "/dev/%s", name);
 }
 
 /* Returns the number of bytes that were transferred, or a negative errno. */
@@ -90,12 +88,53 @@ static int scsi_pr_execute(int fd, uint8_t cdb[CDB_LEN], void *data, size_t len)
 	return sense_to_errno(sense);
 }
 
-int scsi_pr_in(int fd, uint8_t action, void *reply, uint16_t len)
+/* SPC-4 6.15 describes the replies. */
+static int scsi_pr_in(int fd, enum pr_in_action action, void *reply, uint16_t len)
 {
 	uint8_t cdb[CDB_LEN] = { PERSISTENT_RESERVE_IN, action, [7] = len >> 8, [8] = len };
 
 	memset(reply, 0, len);
 	return scsi_pr_execute(fd, cdb, reply, len);
+}
+
+int scsi_pr_read_keys(int fd, uint64_t *keys, size_t max)
+{
+	/* The header has the size of a key, and ends with the length of the list. */
+	uint64_t reply[1 + max];
+	int len = scsi_pr_in(fd, READ_KEYS, reply, sizeof(reply));
+	size_t list_len = (uint32_t)be64toh(*reply), nr = list_len / sizeof(*keys);
+
+	if (len < 0)
+		return len;
+	if (nr > max)
+		return -E2BIG;
+	/* A truncated list could hide a key. */
+	if ((size_t)len < sizeof(*reply) + list_len)
+		return -EIO;
+	for (size_t i = 0; i < nr; i++)
+		keys[i] = be64toh(reply[1 + i]);
+	return nr;
+}
+
+int scsi_pr_read_type(int fd)
+{
+	struct {
+		uint32_t generation, len;
+		uint8_t key[8], obsolete[5], scope_and_type, unused[2];
+	} reply;
+	int len = scsi_pr_in(fd, READ_RESERVATION, &reply, sizeof(reply));
+
+	if (len < 8)
+		return len < 0 ? len : -EIO;
+	return reply.len ? reply.scope_and_type & 0x0f : 0;
+}
+
+int scsi_pr_can_persist(int fd)
+{
+	uint8_t reply[8];
+	int len = scsi_pr_in(fd, REPORT_CAPABILITIES, reply, sizeof(reply));
+
+	return len < 0 ? len : reply[2] & 1;
 }
 
 int scsi_pr_out(int fd, const struct scsi_pr_out *command)

@@ -3,12 +3,8 @@
 #ifndef LIB_SCSI_PR_H
 #define LIB_SCSI_PR_H
 
-#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
-
-#define SCSI_PR_READ_KEYS		0x00
-#define SCSI_PR_READ_RESERVATION	0x01
-#define SCSI_PR_REPORT_CAPABILITIES	0x02
 
 #define SCSI_PR_REGISTER		0x00
 #define SCSI_PR_RESERVE			0x01
@@ -27,15 +23,21 @@ struct scsi_pr_out {
 /* Returns true if the disk @name, with the ID @wwid, is served by the Linux SCSI target. */
 bool scsi_disk_is_lio(const char *name, const char *wwid);
 /* Open the disk @name, such as "sdb". Returns -1 on failure or if its state is not "running". */
-int scsi_pr_open(const char *name);
+[[nodiscard]] int scsi_pr_open(const char *name);
+
 /*
  * The commands fail with -EBADE on a reservation conflict, with -EOPNOTSUPP if the disk rejects
  * them, with -ENOSPC if the disk has no room for another registration, and otherwise with -EIO.
- * scsi_pr_in() returns the length of the reply, and scsi_pr_out() returns 0.
  */
-int scsi_pr_in(int fd, uint8_t action, void *reply, uint16_t len);
-int scsi_pr_out(int fd, const struct scsi_pr_out *command);
-/* Read the Device Identification VPD page. Returns the same as scsi_pr_in(). */
-int scsi_read_device_id_page(int fd, void *page, uint16_t len);
+
+[[nodiscard]] int scsi_pr_out(int fd, const struct scsi_pr_out *command);
+/* Returns the number of keys, or -E2BIG if there are more than @max. */
+[[nodiscard]] int scsi_pr_read_keys(int fd, uint64_t *keys, size_t max);
+/* Returns the type of the reservation, or 0 if there is none. */
+[[nodiscard]] int scsi_pr_read_type(int fd);
+/* Returns 1 if the keys can persist through a power loss, and otherwise 0. */
+[[nodiscard]] int scsi_pr_can_persist(int fd);
+/* Returns the length of the Device Identification VPD page. */
+[[nodiscard]] int scsi_read_device_id_page(int fd, void *page, uint16_t len);
 
 #endif

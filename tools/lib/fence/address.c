@@ -6,9 +6,8 @@
  * machine with an option of any name. So this file lists the options that do not select one.
  */
 #include <fnmatch.h>
-#include <string.h>
+#include "../../../include/vcs_fnv.h"
 #include "address.h"
-#include "metadata.h"
 
 static const char *const other_options[] = {
 	/* Timing */
@@ -29,12 +28,10 @@ static const char *const other_options[] = {
 
 static bool selects_machine(const struct option_pair *option)
 {
-	if (option_is_password(option))
-		return false;
-	for (size_t i = 0; i < sizeof(other_options) / sizeof(*other_options); i++)
-		if (!fnmatch(other_options[i], option->name, 0))
+	for_each_of(pattern, other_options)
+		if (!fnmatch(*pattern, option->name, 0))
 			return false;
-	return true;
+	return !option_is_password(option);
 }
 
 static const char *current_name(const char *name)
@@ -45,16 +42,16 @@ static const char *current_name(const char *name)
 /* The node's own options come first, and override an inherited alias. */
 static const struct option_pair *find_option(const struct device *device, const char *name)
 {
-	for (size_t i = 0; i < device->nr_options; i++)
-		if (option_names_match(current_name(device->options[i].name), current_name(name)))
-			return &device->options[i];
+	for_each_option(option, device)
+		if (option_names_match(current_name(option->name), current_name(name)))
+			return option;
 	return NULL;
 }
 
 bool device_has_own_address(const struct device *device)
 {
-	for (size_t i = 0; i < device->nr_options; i++)
-		if (!device->options[i].shared && selects_machine(&device->options[i]))
+	for_each_option(option, device)
+		if (!option->shared && selects_machine(option))
 			return true;
 	return false;
 }
@@ -72,8 +69,8 @@ static const char *significant_part(const char *text)
 
 static bool address_is_part_of(const struct device *a, const struct device *b)
 {
-	for (size_t i = 0; i < a->nr_options; i++) {
-		const struct option_pair *ours = find_option(a, a->options[i].name);
+	for_each_option(option, a) {
+		const struct option_pair *ours = find_option(a, option->name);
 		const struct option_pair *theirs = find_option(b, ours->name);
 
 		if ((!theirs ||
@@ -123,11 +120,11 @@ static bool needs_no_plug(const struct device *device)
 		"ip", "ipport", "key", "systems_uri", "target", "uuid",
 	};
 
-	for (size_t i = 0; !device->has_plug && i < sizeof(names) / sizeof(*names); i++) {
-		const struct option_pair *option = find_option(device, names[i]);
+	for_each_of(name, names) {
+		const struct option_pair *option = find_option(device, *name);
 
 		if (option && !option->shared)
-			return true;
+			return !device->has_plug;
 	}
 	return false;
 }
@@ -140,4 +137,52 @@ bool devices_switch_same_machine(const struct device *a, const struct device *b)
 		return false;
 	return (plugs_overlap(a->plug, b->plug) || (needs_no_plug(a) && needs_no_plug(b))) &&
 	       address_is_part_of(a, b) && address_is_part_of(b, a);
+}
+
+static bool has_all_options_of(const struct device *a, const struct device *b)
+{
+	for_each_option(option, b) {
+		const char *value = device_get_option(a, option->name);
+
+		if (!option_is_password(option) && (!value || strcmp(value, option->value)))
+			return false;
+	}
+	return true;
+}
+
+bool have_same_agent_and_options(const struct device *a, const struct device *b)
+{
+	return !strcmp(a->agent, b->agent) && has_all_options_of(a, b) && has_all_options_of(b, a);
+}
+
+/* Hashes @text including its NUL, so that "ab","c" and "a","bc" hash differently. */
+static uint64_t hash_string(uint64_t hash, const char *text)
+{
+	return fnv1a_64(hash, text, strlen(text) + 1);
+}
+
+uint64_t device_digest(const struct device *device)
+{
+	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
+
+	/* A new type requires a new fence test. */
+	if (device->storage)
+		hash = hash_string(hash, "storage");
+	for_each_option(option, device)
+		if (!option_is_password(option))
+			hash += hash_string(hash_string(0, option->name), option->value);
+	return hash;
+}
+
+uint64_t device_address_digest(const struct device *device)
+{
+	/* The parameters that tell the standard fence agents which host to fence. */
+	static const char *const names[] = {
+		"ip", "ipaddr", "ipport", "plug", "port", "switch", "target", "uuid",
+	};
+	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
+
+	for_each_of(name, names)
+		hash = hash_string(hash, device_get_option(device, *name) ?: "");
+	return hash;
 }

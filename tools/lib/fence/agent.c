@@ -6,32 +6,24 @@
  * remain in its group are killed.
  */
 #include <err.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
-#include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/pidfd.h>
 #include <sys/resource.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <syslog.h>
-#include <unistd.h>
 #include "lib/sys/log.h"
-#include "agent.h"
 #include "lib/sys/subreaper.h"
+#include "agent.h"
 
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits for a killed agent, which may be in uninterruptible sleep. */
 #define ABORT_MS	1000
-/*
- * At most this many agents that survived SIGKILL are abandoned. The number is limited because each
- * of them is still using memory.
- */
+/* An agent that has survived SIGKILL still uses memory, so only this many are abandoned. */
 #define ABANDONED_MAX	16
 #define REPLY_MAX	(1 << 20)
 
@@ -45,8 +37,7 @@ struct agent {
 	bool killed;
 	struct agent_call call;
 	int reply_fd;		/* a memfd for standard output, or -1 if that goes to @pipe */
-	/* The completion callback. agent_abandon() sets it to NULL. */
-	agent_done done;
+	agent_done done;	/* NULL once the agent has been abandoned */
 	void *arg;
 	struct agent_output output;
 };
@@ -55,66 +46,33 @@ static unsigned int nr_abandoned;
 /* True if the last agent run failed. Background runs do not change this flag. */
 static bool last_failed;
 
-static bool write_parameter(FILE *file, const char *name, const char *value)
+/* This does without stdio, so that no copy of a secret remains in memory. */
+static bool write_parameter(int fd, const char *name, const char *value)
 {
-	return fprintf(file, "%s=%s\n", name, value) > 0;
+	const struct iovec line[] = {
+		{ (char *)name, strlen(name) }, { "=", 1 },
+		{ (char *)value, strlen(value) }, { "\n", 1 },
+	};
+
+	errno = ENOSPC;	/* reported for a short write, which does not set errno */
+	return writev(fd, line, ARRAY_SIZE(line)) == (ssize_t)(strlen(name) + strlen(value) + 2);
 }
 
-/*
- * Writes the agent's parameters to @file. Fails on any write error, because an agent with
- * incomplete input could fence the wrong node.
- */
-static bool write_parameters(FILE *file, const struct device *device, const char *action)
+/* Fails on any error, because an agent with incomplete input could fence the wrong node. */
+[[nodiscard]] static bool write_parameters(int fd, const struct device *device, const char *action)
 {
-	bool ok;
-	size_t i;
-
-	/* Disable buffering so that no copy of a secret remains in memory. */
-	setvbuf(file, NULL, _IONBF, 0);
-	ok = write_parameter(file, "action", action);
-	if (strcmp(action, "metadata")) {
-		if (device->plug && !device->plug_option)
-			ok = ok && write_parameter(file, "nodename", device->plug);
-		if (device->plug)
-			ok = ok && write_parameter(file, device->plug_option ?: "port",
-						   device->plug);
-		for (i = 0; i < device->nr_options && ok; i++)
-			ok = write_parameter(file, device->options[i].name,
-					     device->options[i].value);
-	}
-	return ok && !fflush(file) && !ferror(file);
-}
-
-/* Returns a memfd with the agent's parameters, positioned at the start, or -1 with errno. */
-static int create_stdin_memfd(const struct device *device, const char *action)
-{
-	int fd = memfd_create("fence-agent", MFD_CLOEXEC);
-	int copy = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 3);
-	FILE *file = copy < 0 ? NULL : fdopen(copy, "w");
-	bool ok = file && write_parameters(file, device, action);
-	int error = errno;
-
-	if (file)
-		fclose(file);
-	else if (copy >= 0)
-		close(copy);
-	if (ok && !lseek(fd, 0, SEEK_SET))
-		return fd;
-	if (fd >= 0)
-		close(fd);
-	errno = error;
-	return -1;
-}
-
-/* Returns a memfd that cannot grow beyond REPLY_MAX, or -1. */
-static int create_reply_memfd(void)
-{
-	int fd = memfd_create("fence-reply", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-
-	if (fd < 0 || (!ftruncate(fd, REPLY_MAX) && !fcntl(fd, F_ADD_SEALS, F_SEAL_GROW)))
-		return fd;
-	close(fd);
-	return -1;
+	if (!write_parameter(fd, "action", action))
+		return false;
+	if (!strcmp(action, "metadata"))
+		return true;
+	if (device->plug && !device->plug_option && !write_parameter(fd, "nodename", device->plug))
+		return false;
+	if (device->plug && !write_parameter(fd, device->plug_option ?: "port", device->plug))
+		return false;
+	for_each_option(option, device)
+		if (!write_parameter(fd, option->name, option->value))
+			return false;
+	return true;
 }
 
 /*
@@ -125,14 +83,14 @@ static void hide_syslog_if_device_has_secrets(const struct device *device)
 {
 	bool has_secrets = false;
 
-	for (size_t i = 0; i < device->nr_options; i++)
-		has_secrets |= option_is_password(&device->options[i]) ||
-			       strstr(device->options[i].name, "script");
+	for_each_option(option, device)
+		has_secrets |= option_is_password(option) || strstr(option->name, "script");
 	if (has_secrets && !unshare(CLONE_NEWNS) &&
 	    !mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL))
 		mount("/dev/null", LOG_SOCKET, NULL, MS_BIND, NULL);
 }
 
+[[noreturn]]
 static void agent_exec_in_child(const struct agent *agent, int in, int out, pid_t daemon)
 {
 	const struct device *device = agent->call.device;
@@ -183,7 +141,7 @@ static void on_agent_output(struct watch *watch)
 static void agent_report_result(struct agent *agent, struct agent_result *result)
 {
 	off_t len = agent->reply_fd < 0 ? 0 : lseek(agent->reply_fd, 0, SEEK_CUR);
-	char *reply = len > 0 && len <= REPLY_MAX ? calloc(1, len + 1) : NULL;
+	autofree char *reply = len > 0 && len <= REPLY_MAX ? calloc(1, len + 1) : NULL;
 
 	if (len && (!reply || pread(agent->reply_fd, reply, len, 0) != len))
 		result->end = AGENT_NO_START;
@@ -195,7 +153,6 @@ static void agent_report_result(struct agent *agent, struct agent_result *result
 	agent_output_summarize(&agent->output, result->summary, sizeof(result->summary));
 	result->output = &agent->output;
 	agent->done(agent->arg, result);
-	free(reply);
 }
 
 static void agent_free(struct agent *agent)
@@ -203,8 +160,7 @@ static void agent_free(struct agent *agent)
 	watch_close(&agent->process);
 	watch_close(&agent->pipe);
 	watch_stop(&agent->timer);
-	if (agent->reply_fd >= 0)
-		close(agent->reply_fd);
+	release_fd(&agent->reply_fd);
 	explicit_bzero(&agent->output, sizeof(agent->output));
 	free(agent);
 }
@@ -212,8 +168,8 @@ static void agent_free(struct agent *agent)
 static void on_agent_exit(struct watch *watch)
 {
 	struct agent *agent = watch_owner(watch, struct agent, process);
-	struct agent_result result = { 0 };
-	siginfo_t info = { 0 };
+	struct agent_result result = {};
+	siginfo_t info = {};
 	int reads = 64;
 
 	waitid(P_PID, agent->pid, &info, WEXITED);
@@ -245,15 +201,6 @@ static void agent_abandon(struct agent *agent)
 	nr_abandoned++;
 }
 
-/* Reports an unkillable agent as timed out, so that the caller can try another device. */
-static void agent_report_unkillable(struct agent *agent)
-{
-	struct agent_result result = { .end = AGENT_TIMEOUT };
-
-	agent_report_result(agent, &result);
-	agent_abandon(agent);
-}
-
 static void on_agent_kill_timer_expired(struct watch *watch);
 
 static void agent_send_sigkill(struct agent *agent)
@@ -267,8 +214,11 @@ static void on_agent_kill_timer_expired(struct watch *watch)
 {
 	struct agent *agent = watch_owner(watch, struct agent, timer);
 
-	if (agent->killed && agent->done && nr_abandoned < ABANDONED_MAX)
-		agent_report_unkillable(agent);
+	/* An unkillable agent counts as timed out, so that the caller can try another device. */
+	if (agent->killed && agent->done && nr_abandoned < ABANDONED_MAX) {
+		agent_report_result(agent, &(struct agent_result){ .end = AGENT_TIMEOUT });
+		agent_abandon(agent);
+	}
 	agent_send_sigkill(agent);
 }
 
@@ -281,50 +231,51 @@ static void on_agent_timeout(struct watch *watch)
 	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, on_agent_kill_timer_expired);
 }
 
-/* Timer callback: reports that the agent could not be started, and frees the agent. */
 static void agent_report_not_started(struct watch *watch)
 {
 	struct agent *agent = watch_owner(watch, struct agent, timer);
-	struct agent_result result = { .end = AGENT_NO_START };
 
-	agent_report_result(agent, &result);
+	agent_report_result(agent, &(struct agent_result){ .end = AGENT_NO_START });
 	agent_free(agent);
 }
 
-static int agent_spawn(struct agent *agent)
+/* Returns false with errno set. */
+[[nodiscard]] static bool agent_spawn(struct agent *agent)
 {
+	autoclose int in = memfd_create("fence-agent", MFD_CLOEXEC);
 	const char *action = agent->call.action;
-	int out[2], in, pidfd;
 	pid_t daemon = getpid();
+	int out[2];
 
+	if (in < 0 || !write_parameters(in, agent->call.device, action) || lseek(in, 0, SEEK_SET))
+		return false;
 	if (!strcmp(action, "metadata") || !strcmp(action, "list")) {
-		agent->reply_fd = create_reply_memfd();
-		if (agent->reply_fd < 0)
-			return -1;
+		agent->reply_fd = memfd_create("fence-reply", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+		if (agent->reply_fd < 0 || ftruncate(agent->reply_fd, REPLY_MAX) ||
+		    fcntl(agent->reply_fd, F_ADD_SEALS, F_SEAL_GROW))
+			return false;
 	}
-	in = create_stdin_memfd(agent->call.device, action);
-	if (in < 0)
-		return -1;
-	if (pipe2(out, O_CLOEXEC)) {
-		close(in);
-		return -1;
-	}
+	if (pipe2(out, O_CLOEXEC))
+		return false;
+
+	autoclose int reader = out[0], writer = out[1];
+
 	agent->pid = fork();
 	if (!agent->pid)
-		agent_exec_in_child(agent, in, out[1], daemon);
-	close(in);
-	close(out[1]);
-	if (agent->pid < 0) {
-		close(out[0]);
-		return -1;
-	}
-	fcntl(out[0], F_SETFL, O_NONBLOCK);
-	loop_watch(agent->loop, &agent->pipe, out[0], on_agent_output);
-	pidfd = pidfd_open(agent->pid, 0);
+		agent_exec_in_child(agent, in, writer, daemon);
+	if (agent->pid < 0)
+		return false;
+	fcntl(reader, F_SETFL, O_NONBLOCK);
+	loop_watch(agent->loop, &agent->pipe, take_fd(reader), on_agent_output);
+	/* This leaves a descriptor free for the pidfd. */
+	close(take_fd(in));
+
+	int pidfd = pidfd_open(agent->pid, 0);
+
 	if (pidfd < 0)
 		err(1, "pidfd_open");
 	loop_watch(agent->loop, &agent->process, pidfd, on_agent_exit);
-	return 0;
+	return true;
 }
 
 const char *agent_describe_result(const struct agent_result *result, char *buf, size_t len)
@@ -352,23 +303,17 @@ const char *agent_describe_result(const struct agent_result *result, char *buf, 
 struct agent *agent_start(struct loop *loop, const struct agent_call *call, agent_done done,
 			  void *arg)
 {
-	struct agent *agent = calloc(1, sizeof(*agent));
-	const char *reason;
+	struct agent *agent = or_abort(malloc(sizeof(*agent)));
 
-	if (!agent)
-		err(1, "agent");
-	agent->loop = loop;
-	agent->call = *call;
-	agent->reply_fd = -1;
-	agent->done = done;
-	agent->arg = arg;
-	if (!agent_spawn(agent)) {
+	*agent = (struct agent){
+		.loop = loop, .call = *call, .reply_fd = -1, .done = done, .arg = arg,
+	};
+	if (agent_spawn(agent)) {
 		loop_start_timer(loop, &agent->timer, call->limit_ms, on_agent_timeout);
-		return agent;
+	} else {
+		agent_output_append(&agent->output, strerror(errno), strlen(strerror(errno)));
+		loop_start_timer(loop, &agent->timer, 0, agent_report_not_started);
 	}
-	reason = strerror(errno);
-	agent_output_append(&agent->output, reason, strlen(reason));
-	loop_start_timer(loop, &agent->timer, 0, agent_report_not_started);
 	return agent;
 }
 

@@ -3,10 +3,8 @@
 #ifndef LIB_FENCE_AGENT_H
 #define LIB_FENCE_AGENT_H
 
-#include <stdbool.h>
-#include <sys/types.h>
-#include "conf.h"
 #include "lib/sys/loop.h"
+#include "conf.h"
 
 /* If an agent's output is too long, only its beginning and its end are kept. */
 #define AGENT_OUTPUT_HEAD	4096
@@ -28,11 +26,6 @@ void agent_output_sanitize(struct agent_output *output, const struct device *dev
 /* Joins the most relevant lines of sanitized output into one line of at most @size bytes. */
 void agent_output_summarize(const struct agent_output *output, char *line, size_t size);
 
-/*
- * Returns true if the option @name suggests a secret, such as a password or token. A name that ends
- * in "file", "path" or "script" does not count.
- */
-bool is_secret_name(const char *name);
 /* Masks the secrets of @device in @text, including their quoted and encoded forms. */
 void redact_secrets(char *text, const struct device *device);
 

@@ -3,12 +3,9 @@
  * Collects and summarizes agent output. Masks secrets, because any user can read the cluster log.
  */
 #include <ctype.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
-#include "agent.h"
+#include <sys/param.h>
 #include "lib/sys/text.h"
+#include "agent.h"
 
 #define LINES_MAX	64
 #define SEPARATOR	" | "
@@ -16,7 +13,6 @@
 void agent_output_append(struct agent_output *output, const char *data, size_t len)
 {
 	const size_t drop = (AGENT_OUTPUT_MAX - AGENT_OUTPUT_HEAD) / 2;
-	size_t chunk;
 
 	while (len) {
 		if (output->len == AGENT_OUTPUT_MAX) {
@@ -26,9 +22,9 @@ void agent_output_append(struct agent_output *output, const char *data, size_t l
 				output->len - AGENT_OUTPUT_HEAD);
 			output->truncated = true;
 		}
-		chunk = AGENT_OUTPUT_MAX - output->len;
-		if (chunk > len)
-			chunk = len;
+
+		size_t chunk = MIN(len, AGENT_OUTPUT_MAX - output->len);
+
 		memcpy(output->text + output->len, data, chunk);
 		output->len += chunk;
 		data += chunk;
@@ -82,11 +78,11 @@ static void drop_command_arguments(char *line)
 {
 	static const char *const phrases[] = { "Cannot run command ", "Unable to run " };
 
-	for (size_t i = 0; i < sizeof(phrases) / sizeof(*phrases); i++) {
-		char *command = strstr(line, phrases[i]);
+	for_each_of(phrase, phrases) {
+		char *command = strstr(line, *phrase);
 
 		if (command)
-			*strchrnul(command + strlen(phrases[i]), ' ') = '\0';
+			*strchrnul(command + strlen(*phrase), ' ') = '\0';
 	}
 }
 
@@ -123,13 +119,12 @@ static bool is_error_line(const char *line)
 		"error", "fail", "not found", "denied", "refused", "cannot",
 		"unable", "could not", "invalid", "timed out",
 	};
-	size_t i;
 
 	/* Ignore this line: the ClusterLabs agents print it whatever the cause of the failure. */
 	if (strstr(line, "Unable to obtain correct plug status"))
 		return false;
-	for (i = 0; i < sizeof(keywords) / sizeof(*keywords); i++)
-		if (strcasestr(line, keywords[i]))
+	for_each_of(keyword, keywords)
+		if (strcasestr(line, *keyword))
 			return true;
 	return false;
 }
@@ -187,31 +182,6 @@ void agent_output_summarize(const struct agent_output *output, char *line, size_
 /* A base64 match shorter than this is ignored, because it is likely to be accidental. */
 #define BASE64_MIN	5
 
-bool is_secret_name(const char *name)
-{
-	static const char *const output[] = {
-		"pass", "pwd", "secret", "token", "key", "community",
-		"credential", "hexadecimal_kg", "hexadecimal-kg",
-	};
-	static const char *const files[] = { "script", "file", "path" };
-	size_t i, len = strlen(name), end;
-
-	for (i = 0; i < sizeof(files) / sizeof(*files); i++) {
-		end = strlen(files[i]);
-		if (len > end && !strcasecmp(name + len - end, files[i]))
-			return false;
-	}
-	for (i = 0; i < sizeof(output) / sizeof(*output); i++)
-		if (strcasestr(name, output[i]))
-			return true;
-	return false;
-}
-
-struct escape {
-	char c;
-	const char *text;
-};
-
 static size_t match_hex_escape(const char *text, const char *prefix, size_t digits, char c)
 {
 	size_t len = strlen(prefix), i;
@@ -227,21 +197,23 @@ static size_t match_hex_escape(const char *text, const char *prefix, size_t digi
 /* Returns the length of the longest encoding of @c at the start of @text, or 0. */
 static size_t match_encoded_char(const char *text, char c)
 {
-	static const struct escape escapes[] = {
+	static const struct {
+		char c;
+		const char *text;
+	} escapes[] = {
 		{ '\'', "'\"'\"'" }, { '\'', "'\\''" }, { '\'', "&#39;" },
 		{ '\'', "&#x27;" }, { '\'', "&apos;" }, { '"', "&quot;" },
 		{ '"', "&#34;" }, { '&', "&amp;" }, { '<', "&lt;" },
 		{ '>', "&gt;" }, { ' ', "+" },
 	};
-	size_t i, len;
 
-	for (i = 0; i < sizeof(escapes) / sizeof(*escapes); i++) {
-		len = strlen(escapes[i].text);
-		if (c == escapes[i].c && !strncmp(text, escapes[i].text, len))
-			return len;
-	}
-	len = match_hex_escape(text, "%", 2, c) ?: match_hex_escape(text, "\\x", 2, c) ?:
-	      match_hex_escape(text, "\\u", 4, c);
+	for_each_of(escape, escapes)
+		if (c == escape->c && !strncmp(text, escape->text, strlen(escape->text)))
+			return strlen(escape->text);
+
+	size_t len = match_hex_escape(text, "%", 2, c) ?: match_hex_escape(text, "\\x", 2, c) ?:
+		     match_hex_escape(text, "\\u", 4, c);
+
 	if (len)
 		return len;
 	if (*text == '\\' && text[1] == c && !isalnum((unsigned char)c))
@@ -339,15 +311,14 @@ static struct match match_secret_without_quotes(const char *text, size_t at, con
 /* Returns the longest match of any secret of @device at offset @at of @text. */
 static struct match match_any_secret(const char *text, size_t at, const struct device *device)
 {
-	struct match longest = { 0 }, match;
-	const struct option_pair *option;
-	size_t i;
+	struct match longest = {};
 
-	for (i = 0; i < device->nr_options; i++) {
-		option = &device->options[i];
+	for_each_option(option, device) {
 		if (!option->secret || !*option->value)
 			continue;
-		match = match_secret(text, at, option->value);
+
+		struct match match = match_secret(text, at, option->value);
+
 		if (!match.len)
 			match = match_secret_without_quotes(text, at, option->value);
 		if (match.len > longest.len)
@@ -399,11 +370,7 @@ static size_t assigned_value_length(const char *value)
 /* Writes up to @len bytes of MASK at offset @to of @text. Returns the offset after the mask. */
 static size_t write_redaction_mask(char *text, size_t to, size_t len)
 {
-	size_t i;
-
-	for (i = 0; i < strlen(MASK) && i < len; i++)
-		text[to++] = MASK[i];
-	return to;
+	return (char *)mempcpy(text + to, MASK, MIN(len, strlen(MASK))) - text;
 }
 
 void redact_secrets(char *text, const struct device *device)

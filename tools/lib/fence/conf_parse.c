@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Parser for /etc/vcs/fence.conf. Unknown keys, duplicates and invalid values are errors. */
-#include <ctype.h>
-#include <err.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <linux/vcs.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
-#include "lib/sys/ini_file.h"
 #include "lib/sys/text.h"
-#include "agent.h"
+#include "conf.h"
+
+#define NAME_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
 struct parser {
 	struct ini_file file;		/* must be first: the callbacks cast it to struct parser */
@@ -23,44 +18,24 @@ struct parser {
 
 #define parse_error(p, ...)	ini_file_fail(&(p)->file, __VA_ARGS__)
 
-static void *exit_if_null(void *memory)
+static bool is_valid_name(const char *name)
 {
-	if (!memory)
-		errx(1, "out of memory");
-	return memory;
+	return *name && !name[strspn(name, NAME_CHARACTERS)];
 }
 
-static char *xstrdup(const char *text)
+static bool is_agent_option(const char *key)
 {
-	return exit_if_null(strdup(text));
+	return !strncmp(key, "option.", 7) || !strncmp(key, "secret.", 7);
 }
 
-/* Appends one zeroed element and returns the reallocated array. */
-static void *array_append(void *array, size_t *nr, size_t size)
-{
-	char *larger = exit_if_null(reallocarray(array, *nr + 1, size));
-
-	memset(larger + *nr * size, 0, size);
-	++*nr;
-	return larger;
-}
-
-static void device_init(struct device *device, int line)
-{
-	device->line = line;
-	device->timeout = CONFIG_UNSET;
-	device->verify = CONFIG_UNSET;
-	device->storage = CONFIG_UNSET;
-	device->trust_lio = CONFIG_UNSET;
-}
-
-static void section_init(struct section *section, int line)
+static struct section *section_init(struct section *section, int line)
 {
 	section->line = line;
 	section->retries = CONFIG_UNSET;
 	section->retry_delay = CONFIG_UNSET;
 	section->witness = CONFIG_UNSET;
-	device_init(&section->own, line);
+	device_init(&section->own, NULL, line);
+	return section;
 }
 
 static int set_string(struct parser *p, char **to, const char *key, const char *value)
@@ -69,7 +44,7 @@ static int set_string(struct parser *p, char **to, const char *key, const char *
 		return ini_file_fail_duplicate_key(&p->file, key);
 	if (!*value)
 		return parse_error(p, "\"%s\" has no value", key);
-	*to = xstrdup(value);
+	*to = copy_string(value);
 	return 0;
 }
 
@@ -114,30 +89,23 @@ static int set_device_type(struct parser *p, struct device *device, const char *
 	return 0;
 }
 
-/* Adds an agent option to @device. @key is "option.NAME" or "secret.NAME". */
+/* @key is "option.NAME" or "secret.NAME". */
 static int add_agent_option(struct parser *p, struct device *device, const char *key,
 			    const char *value)
 {
-	static const char *const reserved[] = {
-		"action", "option", "nodename", "plug", "port",
-	};
+	static const char *const reserved[] = { "action", "option", "nodename", "plug", "port" };
 	const char *name = strchr(key, '.') + 1;
-	const char *c;
-	size_t i;
 
-	for (c = name; isalnum((unsigned char)*c) || *c == '_' || *c == '-'; c++)
-		;
-	if (!*name || *c)
+	if (!is_valid_name(name))
 		return parse_error(p, "invalid option name \"%s\": use letters, digits, _ and -",
 				   ini_file_safe_name(key));
-	for (i = 0; i < sizeof(reserved) / sizeof(*reserved); i++)
-		if (!strcmp(name, reserved[i]))
+	for_each_of(word, reserved)
+		if (!strcmp(name, *word))
 			return parse_error(p,
 					   "\"%s\" is set by the daemon: use the action and plug keys instead",
 					   key);
-	for (i = 0; i < device->nr_options; i++)
-		if (!strcmp(name, device->options[i].name))
-			return ini_file_fail_duplicate_key(&p->file, key);
+	if (device_get_option(device, name))
+		return ini_file_fail_duplicate_key(&p->file, key);
 	if (device->nr_options == CONFIG_OPTIONS_MAX)
 		return parse_error(p, "more than %d options", CONFIG_OPTIONS_MAX);
 	if (!device->name && !device->nr_options)
@@ -147,7 +115,7 @@ static int add_agent_option(struct parser *p, struct device *device, const char 
 		return 0;
 	}
 	device->options[device->nr_options++] = (struct option_pair){
-		.name = xstrdup(name), .value = xstrdup(value),
+		.name = copy_string(name), .value = copy_string(value),
 		.secret = *key == 's' || is_secret_name(name),
 	};
 	return 0;
@@ -168,14 +136,10 @@ static int fail_unknown_key(struct parser *p, const char *key)
 			   ini_file_safe_name(key), p->file.section, section_keys, keys);
 }
 
-/*
- * Parses a device setting. @shared is true in the [default] and [device] sections, which several
- * nodes share, and which therefore cannot set "plug".
- */
 static int parse_device_key(struct parser *p, struct device *device, const char *key,
-			    const char *value, bool shared)
+			    const char *value)
 {
-	if (!strncmp(key, "option.", 7) || !strncmp(key, "secret.", 7))
+	if (is_agent_option(key))
 		return add_agent_option(p, device, key, value);
 	if (!strcmp(key, "agent"))
 		return set_agent(p, device, value);
@@ -189,39 +153,28 @@ static int parse_device_key(struct parser *p, struct device *device, const char 
 		return set_number(p, &device->verify, key, value, 0, 1);
 	if (!strcmp(key, "trust_lio"))
 		return set_number(p, &device->trust_lio, key, value, 0, 1);
-	if (!strcmp(key, "plug") && !shared)
+	/* Several nodes share the other sections. */
+	if (!strcmp(key, "plug") && p->section && p->section->nodeid)
 		return set_string(p, &device->plug, key, value);
 	return fail_unknown_key(p, key);
-}
-
-static struct device *find_device(struct device *devices, size_t nr, const char *name, size_t len)
-{
-	while (nr--)
-		if (!strncmp(devices[nr].name, name, len) && !devices[nr].name[len])
-			return &devices[nr];
-	return NULL;
 }
 
 /* Parses NAME.key in [node N], which overrides a device setting for that node. */
 static int parse_per_node_device_key(struct parser *p, const char *key, const char *value)
 {
 	struct section *section = p->section;
-	size_t len = strchr(key, '.') - key;
-	struct device *device = find_device(section->devices, section->nr_devices, key, len);
+	const char *dot = strchr(key, '.'), *name = strndupa(key, dot - key);
+	struct device *device = device_find(section->devices, section->nr_devices, name);
 
 	if (!section->nodeid)
 		return parse_error(p, "\"%s\": settings for all nodes belong in [device NAME]",
 				   ini_file_safe_name(key));
 	if (!device && section->nr_devices == TARGET_DEVICES_MAX)
 		return parse_error(p, "a node has more than %d devices", TARGET_DEVICES_MAX);
-	if (!device) {
-		section->devices = array_append(section->devices, &section->nr_devices,
-						sizeof(*device));
-		device = &section->devices[section->nr_devices - 1];
-		device_init(device, p->file.line);
-		device->name = exit_if_null(strndup(key, len));
-	}
-	return parse_device_key(p, device, key + len + 1, value, false);
+	if (!device)
+		device = device_init(array_add(section->devices, section->nr_devices), name,
+				     p->file.line);
+	return parse_device_key(p, device, dot + 1, value);
 }
 
 static int add_level(struct parser *p, const char *value)
@@ -232,11 +185,12 @@ static int add_level(struct parser *p, const char *value)
 		return parse_error(p, "\"level\" has no value");
 	if (section->nr_levels == TARGET_DEVICES_MAX)
 		return parse_error(p, "more than %d levels", TARGET_DEVICES_MAX);
-	section->levels = array_append(section->levels, &section->nr_levels,
-				       sizeof(*section->levels));
-	section->levels[section->nr_levels - 1] = (struct level){
-		.names = xstrdup(value), .line = p->file.line,
-	};
+	section->nr_levels++;
+	for_each_word(name, value, " ,") {
+		struct level_entry entry = { copy_string(name), section->nr_levels, p->file.line };
+
+		*array_add(section->entries, section->nr_entries) = entry;
+	}
 	return 0;
 }
 
@@ -253,9 +207,9 @@ static int parse_node_or_default_key(struct parser *p, const char *key, const ch
 		return set_number(p, &section->retry_delay, key, value, 0, 3600);
 	if (!strcmp(key, "level"))
 		return add_level(p, value);
-	if (strchr(key, '.') && strncmp(key, "option.", 7) && strncmp(key, "secret.", 7))
+	if (strchr(key, '.') && !is_agent_option(key))
 		return parse_per_node_device_key(p, key, value);
-	return parse_device_key(p, &section->own, key, value, !section->nodeid);
+	return parse_device_key(p, &section->own, key, value);
 }
 
 static int fail_cluster_name_too_long(struct parser *p)
@@ -263,84 +217,57 @@ static int fail_cluster_name_too_long(struct parser *p)
 	return parse_error(p, "cluster name is longer than %d characters", VCS_NAME_MAX);
 }
 
-static int add_cluster(struct parser *p, const char *name)
+static int parse_daemon_key(struct parser *p, const char *key, const char *value)
 {
 	struct config *config = p->config;
 
-	if (strlen(name) > VCS_NAME_MAX)
-		return fail_cluster_name_too_long(p);
-	config->clusters = array_append(config->clusters, &config->nr_clusters,
-					sizeof(*config->clusters));
-	config->clusters[config->nr_clusters - 1] = xstrdup(name);
-	return 0;
-}
-
-static int parse_daemon_key(struct parser *p, const char *key, const char *value)
-{
-	char *names, *name, *rest;
-	int ret = 0;
-
 	if (!strcmp(key, "parallel"))
-		return set_number(p, &p->config->parallel, key, value, 1, 1000);
+		return set_number(p, &config->parallel, key, value, 1, 1000);
 	if (strcmp(key, "clusters"))
 		return fail_unknown_key(p, key);
-	if (p->config->nr_clusters)
+	if (config->nr_clusters)
 		return ini_file_fail_duplicate_key(&p->file, key);
-	names = xstrdup(value);
-	for (name = strtok_r(names, " ", &rest); name && !ret; name = strtok_r(NULL, " ", &rest))
-		ret = add_cluster(p, name);
-	free(names);
-	if (!ret && !p->config->nr_clusters)
-		return parse_error(p, "\"clusters\" has no value");
-	return ret;
+	for_each_word(name, value, " ") {
+		if (strlen(name) > VCS_NAME_MAX)
+			return fail_cluster_name_too_long(p);
+		*array_add(config->clusters, config->nr_clusters) = copy_string(name);
+	}
+	return config->nr_clusters ? 0 : parse_error(p, "\"clusters\" has no value");
 }
 
-/* Starts a [node ...] section. @text is "N" or "CLUSTER/N". */
+/* @text is "N" or "CLUSTER/N". */
 static int begin_node_section(struct parser *p, const char *text)
 {
 	struct config *config = p->config;
 	const char *slash = strchr(text, '/');
-	char *cluster = NULL;
+	const char *cluster = slash ? strndupa(text, slash - text) : NULL;
 	uint32_t nodeid;
 
 	if (slash == text || !text_parse_u32(slash ? slash + 1 : text, 1, UINT32_MAX, &nodeid))
 		return parse_error(p,
 				   "expected a node ID of 1 or more, as in [node 1] or [node CLUSTER/1]");
-	if (slash > text + VCS_NAME_MAX)
+	if (cluster && strlen(cluster) > VCS_NAME_MAX)
 		return fail_cluster_name_too_long(p);
-	if (slash)
-		cluster = exit_if_null(strndup(text, slash - text));
-	if (config_find_section(config, cluster, nodeid)) {
-		free(cluster);
+	if (config_find_section(config, cluster, nodeid))
 		return parse_error(p, "duplicate section [node %.40s]: merge the two sections",
 				   text);
-	}
-	config->nodes = array_append(config->nodes, &config->nr_nodes, sizeof(*config->nodes));
-	p->section = &config->nodes[config->nr_nodes - 1];
-	section_init(p->section, p->file.line);
+	p->section = section_init(array_add(config->nodes, config->nr_nodes), p->file.line);
 	p->section->nodeid = nodeid;
-	p->section->cluster = cluster;
+	p->section->cluster = copy_string(cluster);
 	return 0;
 }
 
 static int begin_device_section(struct parser *p, const char *name)
 {
 	struct config *config = p->config;
-	size_t len = 0;
 
-	while (isalnum((unsigned char)name[len]) || name[len] == '_' || name[len] == '-')
-		len++;
-	if (!len || name[len] || len > 31 || !strcmp(name, "option") ||
+	if (!is_valid_name(name) || strlen(name) > 31 || !strcmp(name, "option") ||
 	    !strcmp(name, "secret"))
 		return parse_error(p,
 				   "invalid device name: use up to 31 letters, digits, _ and -; option and secret are reserved");
-	if (find_device(config->devices, config->nr_devices, name, len))
+	if (device_find(config->devices, config->nr_devices, name))
 		return parse_error(p, "duplicate section [device %s]: rename one of them", name);
-	config->devices = array_append(config->devices, &config->nr_devices,
-				       sizeof(*config->devices));
-	p->device = &config->devices[config->nr_devices - 1];
-	device_init(p->device, p->file.line);
-	p->device->name = xstrdup(name);
+	p->device = device_init(array_add(config->devices, config->nr_devices), name, p->file.line);
 	return 0;
 }
 
@@ -375,20 +302,18 @@ static int parse_key(struct ini_file *file, const char *key, const char *value)
 	if (p->section)
 		return parse_node_or_default_key(p, key, value);
 	if (p->device)
-		return parse_device_key(p, p->device, key, value, true);
+		return parse_device_key(p, p->device, key, value);
 	return parse_daemon_key(p, key, value);
 }
 
-/* Checks that the section resolves to a valid list of devices. */
 static int check_section(struct parser *p, const struct section *section)
 {
-	struct build_error error = { 0 };
-	struct target *target = target_build(p->config, section, section->nodeid, &error);
+	struct build_error error = {};
+	auto_release(target_free) struct target *target =
+		target_build(p->config, section, section->nodeid, &error);
 
-	if (target) {
-		target_free(target);
+	if (target)
 		return 0;
-	}
 	p->file.line = error.line;
 	if (*error.text)
 		return parse_error(p, "%s", error.text);
@@ -408,12 +333,11 @@ static int check_section(struct parser *p, const struct section *section)
 static int check_config(struct parser *p)
 {
 	struct config *config = p->config;
-	size_t i;
 
 	if (config->parallel == CONFIG_UNSET)
 		config->parallel = 16;
-	for (i = 0; i < config->nr_nodes; i++)
-		if (check_section(p, &config->nodes[i]))
+	for_each_in(node, config->nodes, config->nr_nodes)
+		if (check_section(p, node))
 			return -1;
 	if (check_section(p, &config->defaults))
 		return -1;
@@ -427,7 +351,7 @@ static int check_config(struct parser *p)
 
 struct config *config_parse(FILE *file, const char *name, char *error)
 {
-	struct config *config = exit_if_null(calloc(1, sizeof(*config)));
+	struct config *config = or_abort(calloc(1, sizeof(*config)));
 	struct parser p = {
 		.file = {
 			.name = name, .file = file, .on_section = begin_section,
@@ -446,29 +370,15 @@ struct config *config_parse(FILE *file, const char *name, char *error)
 	return NULL;
 }
 
-char *make_absolute_path(const char *path)
-{
-	char *dir, *absolute;
-
-	if (*path == '/')
-		dir = strdup("");
-	else
-		dir = getcwd(NULL, 0);
-	if (!dir || asprintf(&absolute, "%s%s%s", dir, *dir ? "/" : "", path) < 0)
-		err(1, "%s", path);
-	free(dir);
-	return absolute;
-}
-
 struct config *config_load(const char *path, char *error)
 {
 	/* O_NONBLOCK keeps the daemon from hanging on a FIFO. */
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-	FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
+	autoclose int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	auto_release(fclose) FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
 	struct config *config = NULL;
 	struct stat st;
 
-	if (!file || fstat(fd, &st))
+	if (!file || fstat(take_fd(fd), &st))
 		snprintf(error, CONFIG_ERROR_MAX, "%s: %s", path, strerror(errno));
 	else if (!S_ISREG(st.st_mode))
 		snprintf(error, CONFIG_ERROR_MAX, "%s: not a regular file", path);
@@ -476,9 +386,34 @@ struct config *config_load(const char *path, char *error)
 		config = config_parse(file, path, error);
 	if (config)
 		config->readable_by_others = st.st_mode & 044;
-	if (file)
-		fclose(file);
-	else if (fd >= 0)
-		close(fd);
 	return config;
+}
+
+static void section_free_contents(struct section *section)
+{
+	free(section->cluster);
+	device_free_contents(&section->own);
+	for_each_in(device, section->devices, section->nr_devices)
+		device_free_contents(device);
+	free(section->devices);
+	for_each_in(entry, section->entries, section->nr_entries)
+		free(entry->name);
+	free(section->entries);
+}
+
+void config_free(struct config *config)
+{
+	if (!config)
+		return;
+	for_each_in(name, config->clusters, config->nr_clusters)
+		free(*name);
+	free(config->clusters);
+	for_each_in(node, config->nodes, config->nr_nodes)
+		section_free_contents(node);
+	free(config->nodes);
+	for_each_in(device, config->devices, config->nr_devices)
+		device_free_contents(device);
+	free(config->devices);
+	section_free_contents(&config->defaults);
+	free(config);
 }

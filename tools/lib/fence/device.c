@@ -6,19 +6,15 @@
  * take a boolean of "0" as set, and do not all handle a list of plugs. Each of these can switch off
  * the wrong machine, so an agent only gets input that has one possible meaning.
  */
-#include <err.h>
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
-#include "address.h"
+#include "lib/sys/text.h"
 #include "agent.h"
 #include "device.h"
-#include "lib/sys/text.h"
+#include "keys.h"
 
-#define ARRAY_END(array)	((array) + sizeof(array) / sizeof(*(array)))
 #define FENCES_NOTHING		"does not stop a node: use a power or storage agent"
 #define GUEST_NAME_CHARACTERS \
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+:@"
@@ -68,18 +64,16 @@ static const char *agent_name(const struct fence_device *device)
 static const struct exception *find_exception(const struct fence_device *device)
 {
 	static const struct exception none;
-	char *file = realpath(device->input.agent, NULL);
-	const struct exception *e;
+	autofree char *file = realpath(device->input.agent, NULL);
 
-	for (e = exceptions; e < ARRAY_END(exceptions); e++)
-		if (!fnmatch(e->agent, agent_name(device), 0) ||
-		    (file && !fnmatch(e->agent, basename(file), 0)))
-			break;
-	free(file);
-	return e < ARRAY_END(exceptions) ? e : &none;
+	for_each_of(exception, exceptions)
+		if (!fnmatch(exception->agent, agent_name(device), 0) ||
+		    (file && !fnmatch(exception->agent, basename(file), 0)))
+			return exception;
+	return &none;
 }
 
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 static void refuse(struct fence_device *device, const char *fmt, ...)
 {
 	va_list ap;
@@ -98,17 +92,17 @@ static int parse_boolean(const char *value)
 {
 	static const char *const words[] = { "0", "1", "no", "yes", "off", "on", "false", "true" };
 
-	for (const char *const *word = words; value && word < ARRAY_END(words); word++)
-		if (!strcasecmp(value, *word))
+	for_each_of(word, words)
+		if (value && !strcasecmp(value, *word))
 			return (word - words) % 2;
 	return -1;
 }
 
 bool device_treats_missing_as_off(const struct device *conf)
 {
-	for (size_t i = 0; i < conf->nr_options; i++)
-		if (option_names_match(conf->options[i].name, "missing_as_off"))
-			return parse_boolean(conf->options[i].value) == 1;
+	for_each_option(option, conf)
+		if (option_names_match(option->name, "missing_as_off"))
+			return parse_boolean(option->value) == 1;
 	return false;
 }
 
@@ -320,13 +314,12 @@ static uint64_t parse_key(const struct device *conf)
 /* The fence_scsi of Debian 12 would take a space for part of a disk's name. */
 static char *join_disks_with_commas(struct fence_device *device, const char *list)
 {
-	char *names = strdupa(list), *rest;
 	size_t len = 0;
 
-	for (char *name = strtok_r(names, ", \t", &rest); name && len < sizeof(device->disks);
-	     name = strtok_r(NULL, ", \t", &rest))
-		len += snprintf(device->disks + len, sizeof(device->disks) - len, "%s%s",
-				len ? "," : "", name);
+	for_each_word(name, list, DISK_SEPARATORS)
+		if (len < sizeof(device->disks))
+			len += snprintf(device->disks + len, sizeof(device->disks) - len, "%s%s",
+					len ? "," : "", name);
 	if (len >= sizeof(device->disks))
 		refuse(device, "has too many characters in option.devices");
 	return device->disks;
@@ -346,13 +339,11 @@ static void check_keys(struct fence_device *device, const struct device *conf)
 		refuse(device,
 		       "needs option.aptpl = 1, or the array forgets the keys when it loses power");
 	snprintf(device->key, sizeof(device->key), "%" PRIx64, input->key);
-	for (size_t i = 0; i < input->nr_options; i++) {
-		char **value = &input->options[i].value;
-
-		if (!strcmp(input->options[i].name, "key"))
-			*value = device->key;
-		else if (!strcmp(input->options[i].name, "devices"))
-			*value = join_disks_with_commas(device, *value);
+	for_each_option(option, input) {
+		if (!strcmp(option->name, "key"))
+			option->value = device->key;
+		else if (!strcmp(option->name, "devices"))
+			option->value = join_disks_with_commas(device, option->value);
 	}
 	input->plug_option = "port";
 	device->plugs[0] = device->key;
@@ -407,9 +398,9 @@ enum fence_kind device_kind(const struct device *conf)
 
 bool target_level_is_storage(const struct target *target, size_t device)
 {
-	for (size_t i = 0; i < target->nr_devices; i++)
-		if (target->devices[i].level == target->devices[device].level &&
-		    device_kind(&target->devices[i]) == FENCE_KIND_POWER)
+	for_each_device(conf, target)
+		if (conf->level == target->devices[device].level &&
+		    device_kind(conf) == FENCE_KIND_POWER)
 			return false;
 	return true;
 }
@@ -418,13 +409,14 @@ uint64_t target_max_attempt_ms(const struct target *target)
 {
 	struct fence_device device;
 	uint64_t ms = 0;
-	size_t runs;
 
-	for (size_t i = 0; i < target->nr_devices; i++) {
-		fence_device_init(&device, &target->devices[i], NULL);
-		runs = device.nr_plugs * (1 + device.has_status + device.metadata->has_list);
+	for_each_device(conf, target) {
+		fence_device_init(&device, conf, NULL);
+
+		size_t runs = device.nr_plugs * (1 + device.has_status + device.metadata->has_list);
+
 		/* Without stored metadata, allow for asking the agent and for its "status". */
-		if (!agent_metadata_lookup(device.input.agent))
+		if (!agent_metadata_lookup(conf->agent))
 			runs = 1 + 2 * device.nr_plugs;
 		ms += runs * (device.input.timeout * 1000ULL + 2 * AGENT_GRACE_MS);
 	}
@@ -433,44 +425,39 @@ uint64_t target_max_attempt_ms(const struct target *target)
 
 static void find_known_keys(struct target *target, const struct config *config, const char *cluster)
 {
-	uint64_t *keys = calloc(config->nr_nodes * TARGET_DEVICES_MAX + 1, sizeof(*keys));
 	struct fence_device device;
+	size_t nr = 0;
 
-	if (!keys)
-		errx(1, "out of memory");
-	target->known_keys = keys;
-	for (size_t i = 0; i < target->nr_devices; i++)
-		target->devices[i].known_keys = keys;
-	for (size_t i = 0; i < config->nr_nodes; i++) {
-		struct target *node = config_resolve_node(config, cluster, config->nodes[i].nodeid);
+	for_each_in(section, config->nodes, config->nr_nodes) {
+		auto_release(target_free) struct target *node =
+			config_resolve_node(config, cluster, section->nodeid);
 
-		for (size_t j = 0; node && j < node->nr_devices; j++) {
-			fence_device_init(&device, &node->devices[j], NULL);
+		for (size_t i = 0; node && i < node->nr_devices; i++) {
+			fence_device_init(&device, &node->devices[i], NULL);
 			if (device.input.key)
-				*keys++ = device.input.key;
+				*array_add(target->known_keys, nr) = device.input.key;
 		}
-		target_free(node);
 	}
+	*array_add(target->known_keys, nr) = 0;
+	for_each_device(conf, target)
+		conf->known_keys = target->known_keys;
 }
 
 void target_find_own_keys(struct target *target, const struct config *config, const char *cluster,
 			  uint32_t self)
 {
-	struct target *own = target && self ? config_resolve_node(config, cluster, self) : NULL;
+	auto_release(target_free) struct target *own =
+		target && self ? config_resolve_node(config, cluster, self) : NULL;
 	struct fence_device device;
 
 	for (size_t i = 0; own && i < own->nr_devices; i++) {
 		fence_device_init(&device, &own->devices[i], NULL);
 		if (device.uses_keys && !target->known_keys)
 			find_known_keys(target, config, cluster);
-		for (size_t j = 0; j < target->nr_devices; j++) {
-			struct device *other = &target->devices[j];
-
+		for_each_device(other, target)
 			if (!strcmp(other->agent, device.input.agent) &&
 			    (!other->own_key ||
 			     !strcmp(other->name ?: "", device.input.name ?: "")))
 				other->own_key = device.input.key;
-		}
 	}
-	target_free(own);
 }

@@ -12,178 +12,135 @@
  * a given ID. A clearance cannot cancel a later record, because the test powers the node off, and
  * the node gets a new incarnation number when it rejoins.
  */
-#include <err.h>
-#include <glob.h>
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <syslog.h>
-#include <unistd.h>
+#include "lib/cluster/record_dirs.h"
 #include "lib/sys/file.h"
 #include "lib/sys/log.h"
-#include "lib/cluster/record_dirs.h"
 #include "distrust.h"
 
-#define PATH_LEN	128
-
-/* A distrust record that is kept in memory because it could not be written to disk or /run. */
-struct unsaved_record {
-	struct unsaved_record *next;
-	char path[PATH_LEN];	/* the record's path under /run/vcs */
-	char incarnation[DISTRUST_INCARNATION_SIZE];
+struct record_path {
+	char text[128];
 };
 
-static struct unsaved_record *unsaved_records;
+/* The records that could be written neither to /run nor to the disk. */
+static struct unsaved_record {
+	struct record_path path;	/* in the first of record_dirs */
+	char incarnation[DISTRUST_INCARNATION_SIZE];
+} *unsaved_records;
+static size_t nr_unsaved_records;
 
-static void format_distrust_path(char *path, const char *directory, const char *cluster,
-				 uint32_t nodeid, const struct device *device)
+/* Returns the path of a record or, with an @incarnation, that of a clearance. */
+static struct record_path record_path(const char *dir, const char *cluster, uint32_t nodeid,
+				      const struct device *device, const char *incarnation)
 {
-	snprintf(path, PATH_LEN, "%s/%s.%u.%016" PRIx64 ".distrusted", directory, cluster, nodeid,
-		 device_address_digest(device));
+	struct record_path path;
+
+	snprintf(path.text, sizeof(path.text), "%s/%s.%u.%016" PRIx64 ".%s%s", dir, cluster, nodeid,
+		 device_address_digest(device), incarnation ?: "distrusted",
+		 incarnation ? ".cleared" : "");
+	return path;
 }
 
-static void format_clearance_path(char *path, const char *directory, const char *cluster,
-				  uint32_t nodeid, const struct device *device,
-				  const char *incarnation)
+static struct unsaved_record *find_unsaved(const char *cluster, uint32_t nodeid,
+					   const struct device *device)
 {
-	snprintf(path, PATH_LEN, "%s/%s.%u.%016" PRIx64 ".%s.cleared", directory, cluster, nodeid,
-		 device_address_digest(device), incarnation);
+	struct record_path path = record_path(record_dirs[0], cluster, nodeid, device, NULL);
+
+	for_each_in(record, unsaved_records, nr_unsaved_records)
+		if (!strcmp(record->path.text, path.text))
+			return record;
+	return NULL;
 }
 
-/*
- * Looks up the in-memory distrust record of @device. Returns the address of the list pointer that
- * points to the record. If there is no record, that list pointer is NULL.
- */
-static struct unsaved_record **distrust_find_in_memory(const char *cluster, uint32_t nodeid,
-						       const struct device *device)
+static void remove_unsaved(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	struct unsaved_record **link = &unsaved_records;
-	char path[PATH_LEN];
+	struct unsaved_record *record = find_unsaved(cluster, nodeid, device);
 
-	format_distrust_path(path, record_dirs[0], cluster, nodeid, device);
-	while (*link && strcmp((*link)->path, path))
-		link = &(*link)->next;
-	return link;
-}
-
-static void distrust_remove_from_memory(const char *cluster, uint32_t nodeid,
-					const struct device *device)
-{
-	struct unsaved_record **link = distrust_find_in_memory(cluster, nodeid, device),
-			      *unsaved = *link;
-
-	if (unsaved) {
-		*link = unsaved->next;
-		free(unsaved);
-	}
+	if (record)
+		*record = unsaved_records[--nr_unsaved_records];
 }
 
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	const struct unsaved_record *unsaved = *distrust_find_in_memory(cluster ?: "*", nodeid,
-									device);
+	const struct unsaved_record *unsaved = find_unsaved(cluster ?: "*", nodeid, device);
 	static char incarnation[DISTRUST_INCARNATION_SIZE];
-	char path[PATH_LEN];
-	ssize_t len = -1;
-	glob_t found;
-	size_t i;
 
 	if (unsaved)
-		return unsaved->incarnation;
-	for (i = 0; i < NR_RECORD_DIRS && len < 0; i++) {
-		format_distrust_path(path, record_dirs[i], cluster ?: "*", nodeid, device);
-		if (cluster) {
-			len = readlink(path, incarnation, sizeof(incarnation) - 1);
-		} else if (!glob(path, 0, NULL, &found)) {
-			len = readlink(found.gl_pathv[0], incarnation, sizeof(incarnation) - 1);
-			globfree(&found);
+		return strcpy(incarnation, unsaved->incarnation);
+	for_each_of(dir, record_dirs) {
+		struct record_path path = record_path(*dir, cluster ?: "*", nodeid, device, NULL);
+		autofree const char **matches = cluster ? NULL : file_glob("%s", path.text);
+		ssize_t len = readlink(matches && *matches ? *matches : path.text, incarnation,
+				       sizeof(incarnation) - 1);
+
+		if (len >= 0) {
+			incarnation[len] = '\0';
+			return incarnation;
 		}
 	}
-	if (len < 0)
-		return NULL;
-	incarnation[len] = '\0';
-	return incarnation;
+	return NULL;
 }
 
 void distrust_walk_records(const char *cluster, void (*fn)(uint32_t nodeid, void *arg), void *arg)
 {
-	char pattern[PATH_LEN];
-	glob_t found;
-	int prefix;
-
-	for (size_t i = 0; i < NR_RECORD_DIRS; i++) {
-		snprintf(pattern, sizeof(pattern), "%s/%s.[1-9]*.distrusted", record_dirs[i],
-			 cluster);
-		prefix = strcspn(pattern, "[");
-		if (glob(pattern, 0, NULL, &found))
-			continue;
-		for (size_t j = 0; j < found.gl_pathc; j++)
-			fn(strtoul(found.gl_pathv[j] + prefix, NULL, 10), arg);
-		globfree(&found);
-	}
+	for_each_of(dir, record_dirs)
+		for_each_file(path, "%s/%s.[1-9]*.distrusted", *dir, cluster)
+			fn(strtoul(basename(path) + strlen(cluster) + 1, NULL, 10), arg);
 }
 
 void distrust_add(const char *cluster, uint32_t nodeid, const struct device *device,
 		  const char *incarnation)
 {
-	struct unsaved_record *unsaved;
-	char path[PATH_LEN];
 	bool saved = false;
-	size_t i;
 
-	distrust_remove_from_memory(cluster, nodeid, device);
-	for (i = 0; i < NR_RECORD_DIRS; i++) {
-		mkdir(record_dirs[i], 0755);
-		format_distrust_path(path, record_dirs[i], cluster, nodeid, device);
-		unlink(path);
-		if (symlink(incarnation, path)) {
-			log_text(LOG_ERR, "cannot create %s: %m", path);
+	remove_unsaved(cluster, nodeid, device);
+	for_each_of(dir, record_dirs) {
+		struct record_path path = record_path(*dir, cluster, nodeid, device, NULL);
+
+		mkdir(*dir, 0755);
+		unlink(path.text);
+		if (symlink(incarnation, path.text)) {
+			log_text(LOG_ERR, "cannot create %s: %m", path.text);
 			continue;
 		}
 		saved = true;
-		if (!file_sync(record_dirs[i]))
-			log_text(LOG_ERR, "cannot sync %s: %m", record_dirs[i]);
+		if (!file_sync(*dir))
+			log_text(LOG_ERR, "cannot sync %s: %m", *dir);
 	}
 	if (saved)
 		return;
-	unsaved = malloc(sizeof(*unsaved));
-	if (!unsaved)
-		err(1, "cannot record a distrusted fence device");
-	format_distrust_path(unsaved->path, record_dirs[0], cluster, nodeid, device);
+
+	struct unsaved_record *unsaved = array_add(unsaved_records, nr_unsaved_records);
+
+	unsaved->path = record_path(record_dirs[0], cluster, nodeid, device, NULL);
 	snprintf(unsaved->incarnation, sizeof(unsaved->incarnation), "%s", incarnation);
-	unsaved->next = unsaved_records;
-	unsaved_records = unsaved;
 }
 
 void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	char path[PATH_LEN];
-	size_t i;
-
-	distrust_remove_from_memory(cluster, nodeid, device);
-	for (i = 0; i < NR_RECORD_DIRS; i++) {
-		format_distrust_path(path, record_dirs[i], cluster, nodeid, device);
-		/* A record that returned after a power failure would spread to all nodes. */
-		if (!unlink(path) && !file_sync(record_dirs[i]))
-			log_text(LOG_ERR, "cannot sync %s: %m", record_dirs[i]);
-	}
+	remove_unsaved(cluster, nodeid, device);
+	/* A record that returned after a power failure would spread to all nodes. */
+	for_each_of(dir, record_dirs)
+		if (!unlink(record_path(*dir, cluster, nodeid, device, NULL).text) &&
+		    !file_sync(*dir))
+			log_text(LOG_ERR, "cannot sync %s: %m", *dir);
 }
 
 void distrust_mark_cleared(const char *cluster, uint32_t nodeid, const struct device *device,
 			   const char *incarnation)
 {
-	char path[PATH_LEN];
-	const char *known;
-	size_t i;
+	for_each_of(dir, record_dirs) {
+		struct record_path path = record_path(*dir, cluster, nodeid, device, incarnation);
 
-	for (i = 0; i < NR_RECORD_DIRS; i++) {
-		mkdir(record_dirs[i], 0755);
-		format_clearance_path(path, record_dirs[i], cluster, nodeid, device, incarnation);
-		if (access(path, F_OK) && !file_write_synced(path, 0644, "", 0))
-			log_text(LOG_ERR, "cannot create %s: %m", path);
+		mkdir(*dir, 0755);
+		if (access(path.text, F_OK) && !file_write_synced(path.text, 0644, "", 0))
+			log_text(LOG_ERR, "cannot create %s: %m", path.text);
 	}
-	known = distrust_lookup(cluster, nodeid, device);
+
+	const char *known = distrust_lookup(cluster, nodeid, device);
+
 	if (known && !strcmp(known, incarnation))
 		distrust_remove(cluster, nodeid, device);
 }
@@ -191,13 +148,8 @@ void distrust_mark_cleared(const char *cluster, uint32_t nodeid, const struct de
 bool distrust_is_cleared(const char *cluster, uint32_t nodeid, const struct device *device,
 			 const char *incarnation)
 {
-	char path[PATH_LEN];
-	size_t i;
-
-	for (i = 0; i < NR_RECORD_DIRS; i++) {
-		format_clearance_path(path, record_dirs[i], cluster, nodeid, device, incarnation);
-		if (!access(path, F_OK))
+	for_each_of(dir, record_dirs)
+		if (!access(record_path(*dir, cluster, nodeid, device, incarnation).text, F_OK))
 			return true;
-	}
 	return false;
 }

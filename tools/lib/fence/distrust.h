@@ -3,7 +3,7 @@
 #ifndef LIB_FENCE_DISTRUST_H
 #define LIB_FENCE_DISTRUST_H
 
-#include "conf.h"
+#include "address.h"
 
 #define DISTRUST_REASON	"failed a fence test or reported \"off\" while the node was running"
 #define DISTRUST_REMEDY	"correct fence.conf, or fix the cabling and run vcsctl fence test"

@@ -6,21 +6,12 @@
  * every host write. It also registers the caller's key again first: a fenced node thereby unfences
  * itself, and since version 4.13 a healthy one has no key for a moment.
  */
-#include <endian.h>
-#include <errno.h>
-#include <glob.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
-#include <unistd.h>
-#include "lib/disk/paths.h"
-#include "keys.h"
-#include "lib/sys/file.h"
 #include "lib/disk/multipathd.h"
+#include "lib/disk/paths.h"
 #include "lib/disk/scsi_pr.h"
+#include "keys.h"
 
 #define PATHS_MAX	256
 /* The reply then has 8 KiB: the most that the agents read, and that qemu-pr-helper passes on. */
@@ -46,46 +37,38 @@ struct disks {
 /* Resolves partitions, logical volumes and multipath devices to SCSI paths. */
 static bool add_paths(struct disks *disks, const char *link)
 {
-	char dir[PATH_MAX], pattern[PATH_MAX + 16], number[16];
-	bool ok = true;
-	glob_t slaves;
+	DEFINE_BLOCK_DEVICE(device);
+	size_t before = disks->nr;
 
-	if (!realpath(link, dir))
+	if (!block_device_read(&device, link))
 		return false;
-	if (file_read_line(number, sizeof(number), "%s/partition", dir))
-		*strrchr(dir, '/') = '\0';
-	snprintf(pattern, sizeof(pattern), "%s/slaves/*", dir);
-	if (glob(pattern, 0, NULL, &slaves)) {
-		if (disks->nr == PATHS_MAX)
+	if (!*device.slaves) {
+		if (disks->nr == PATHS_MAX ||
+		    !path_init_from_sysfs(&disks->paths[disks->nr], device.name))
 			return false;
-		snprintf(disks->names[disks->nr], PATH_NAME_SIZE, "%s", basename(dir));
-		return path_init_from_sysfs(&disks->paths[disks->nr++], basename(dir));
+		snprintf(disks->names[disks->nr++], PATH_NAME_SIZE, "%s", device.name);
+		return true;
 	}
-	/* A failed path may have no WWID any more, and one path of a multipath device is enough. */
-	if (file_read_line(number, sizeof(number), "%s/dm/uuid", dir) &&
-	    !strncmp(number, MAP_UUID_PREFIX, strlen(MAP_UUID_PREFIX))) {
-		size_t before = disks->nr;
 
-		for (size_t i = 0; i < slaves.gl_pathc; i++) {
-			size_t nr = disks->nr;
+	bool is_multipath = !strncmp(device.dm_uuid, MAP_UUID_PREFIX, strlen(MAP_UUID_PREFIX));
 
-			if (!add_paths(disks, slaves.gl_pathv[i]))
-				disks->nr = nr;
-		}
-		for (size_t i = before; i < disks->nr; i++)
-			snprintf(disks->names[i], PATH_NAME_SIZE, "%s", basename(dir));
-		ok = disks->nr > before;
-	} else {
-		for (size_t i = 0; ok && i < slaves.gl_pathc; i++)
-			ok = add_paths(disks, slaves.gl_pathv[i]);
+	for (const char **slave = device.slaves; *slave; slave++) {
+		size_t nr = disks->nr;
+
+		if (add_paths(disks, *slave))
+			continue;
+		/* A failed path may have no WWID any more, and one path is enough. */
+		if (!is_multipath)
+			return false;
+		disks->nr = nr;
 	}
-	globfree(&slaves);
-	return ok;
+	for (size_t i = before; is_multipath && i < disks->nr; i++)
+		snprintf(disks->names[i], PATH_NAME_SIZE, "%s", device.name);
+	return disks->nr > before;
 }
 
 static bool find_paths(struct disks *disks, const char *name, bool trust_lio)
 {
-	char link[64];
 	struct stat st;
 
 	disks->nr = 0;
@@ -93,8 +76,7 @@ static bool find_paths(struct disks *disks, const char *name, bool trust_lio)
 		dprintf(2, "%s is not a block device: correct option.devices\n", name);
 		return false;
 	}
-	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(st.st_rdev), minor(st.st_rdev));
-	if (!add_paths(disks, link)) {
+	if (!add_paths(disks, sysfs_link(st.st_rdev).text)) {
 		dprintf(2, "%s is not on SCSI disks, or they are offline\n", name);
 		return false;
 	}
@@ -111,7 +93,7 @@ static bool find_paths(struct disks *disks, const char *name, bool trust_lio)
 struct registrations {
 	bool has_own_key, has_victim;
 	uint64_t unknown_key;	/* a key that belongs to no node, or 0 */
-	uint8_t type;		/* 0 if the disk has no reservation */
+	int type;		/* 0 if the disk has no reservation */
 };
 
 static bool key_is_known(const struct device *device, uint64_t key)
@@ -124,30 +106,19 @@ static bool key_is_known(const struct device *device, uint64_t key)
 
 static bool read_registrations(int fd, const struct device *device, struct registrations *found)
 {
-	/* The replies to READ KEYS and READ RESERVATION, SPC-4 6.15.2 and 6.15.3. */
-	struct {
-		uint32_t generation, len;
-		uint64_t keys[KEYS_MAX];
-	} list;
-	struct {
-		uint32_t generation, len;
-		uint8_t key[8], obsolete[5], scope_and_type, unused[2];
-	} reservation;
-	int len = scsi_pr_in(fd, SCSI_PR_READ_KEYS, &list, sizeof(list));
+	uint64_t keys[KEYS_MAX];
+	int nr = scsi_pr_read_keys(fd, keys, KEYS_MAX);
 
-	if (len < 8 || be32toh(list.len) > (uint32_t)len - 8 ||
-	    scsi_pr_in(fd, SCSI_PR_READ_RESERVATION, &reservation, sizeof(reservation)) < 8)
+	if (nr < 0)
 		return false;
-	*found = (struct registrations){
-		.type = reservation.len ? reservation.scope_and_type & 0x0f : 0,
-	};
-	for (size_t i = 0; i < be32toh(list.len) / sizeof(*list.keys); i++) {
-		found->has_own_key |= be64toh(list.keys[i]) == device->own_key;
-		found->has_victim |= be64toh(list.keys[i]) == device->key;
-		if (!key_is_known(device, be64toh(list.keys[i])))
-			found->unknown_key = be64toh(list.keys[i]);
+	*found = (struct registrations){ .type = scsi_pr_read_type(fd) };
+	for_each_in(key, keys, nr) {
+		found->has_own_key |= *key == device->own_key;
+		found->has_victim |= *key == device->key;
+		if (!key_is_known(device, *key))
+			found->unknown_key = *key;
 	}
-	return true;
+	return found->type >= 0;
 }
 
 static const char *describe_unknown_key(uint64_t key)
@@ -215,10 +186,10 @@ static bool preempt_on_disks(const struct disks *disks, struct disks *done, cons
 		for (size_t j = i; error && j < disks->nr; j++) {
 			if (strcmp(disks->names[j], disk))
 				continue;
-			int fd = scsi_pr_open(disks->paths[j].name);
+
+			autoclose int fd = scsi_pr_open(disks->paths[j].name);
 
 			error = preempt_on_path(fd, device, &had_key);
-			close(fd);
 		}
 		if (error) {
 			dprintf(2, "%s: %s\n", name, error);
@@ -248,13 +219,11 @@ static bool multipathd_leaves_keys_alone(const struct disks *disks, const char *
 
 static int visit_disks(const struct device *device, bool preempt)
 {
-	char *names = strdupa(device_get_option(device, "devices")), *rest;
 	static struct disks disks, done;
 	int status = 1;
 
 	done.nr = 0;
-	for (char *name = strtok_r(names, ", \t", &rest); name;
-	     name = strtok_r(NULL, ", \t", &rest)) {
+	for_each_word(name, device_get_option(device, "devices"), DISK_SEPARATORS) {
 		if (!find_paths(&disks, name, device->trust_lio == 1) ||
 		    !(preempt ? preempt_on_disks(&disks, &done, name, device) :
 				multipathd_leaves_keys_alone(&disks, name)))

@@ -6,7 +6,9 @@
 #ifndef LIB_FENCE_KEYS_H
 #define LIB_FENCE_KEYS_H
 
-#include "conf.h"
+#include "settings.h"
+
+#define DISK_SEPARATORS	", \t"	/* in option.devices */
 
 /* Fails if reservations on the disks of @device cannot be trusted. */
 int fence_keys_check_disks(const struct device *device);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-#include <stdlib.h>
-#include <string.h>
+/* Looks for a plug in the reply of a fence agent to the action "list". */
 #include "list.h"
 
 #define DIGITS		"0123456789"

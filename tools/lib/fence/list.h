@@ -3,7 +3,7 @@
 #ifndef LIB_FENCE_LIST_H
 #define LIB_FENCE_LIST_H
 
-#include "conf.h"
+#include "settings.h"
 
 enum plug_listing {
 	PLUG_LISTED,

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Parses the metadata of fence agents, and keeps it so that a fence need not ask for it. */
-#include <err.h>
 #include <expat.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include "metadata.h"
 
@@ -17,22 +14,12 @@ struct entry {
 
 static struct entry *entries;
 
-bool option_names_match(const char *a, const char *b)
-{
-	for (; *a && *b; a++, b++)
-		if (*a != *b && !(strchr("-_", *a) && strchr("-_", *b)))
-			return false;
-	return *a == *b;
-}
-
 const struct agent_parameter *agent_find_parameter(const struct agent_metadata *metadata,
 						   const char *name)
 {
 	const struct agent_parameter *found = NULL;
 
-	for (size_t i = 0; i < metadata->nr_parameters; i++) {
-		const struct agent_parameter *parameter = &metadata->parameters[i];
-
+	for_each_in(parameter, metadata->parameters, metadata->nr_parameters) {
 		if (parameter->obsoletes && option_names_match(parameter->obsoletes, name))
 			return parameter;
 		if (option_names_match(parameter->name, name))
@@ -49,36 +36,24 @@ static const char *attribute(const char **attributes, const char *name)
 	return NULL;
 }
 
-static void *exit_if_null(void *memory)
-{
-	if (!memory)
-		errx(1, "out of memory");
-	return memory;
-}
-
-static char *copy(const char *text)
-{
-	return text ? exit_if_null(strdup(text)) : NULL;
-}
-
 static void on_element(void *arg, const char *element, const char **attributes)
 {
 	const char *name = attribute(attributes, "name") ?: "";
 	struct agent_metadata *metadata = arg;
-	size_t nr = metadata->nr_parameters;
+	struct agent_parameter *last =
+		metadata->nr_parameters ? &metadata->parameters[metadata->nr_parameters - 1] : NULL;
 
 	if (!strcmp(element, "resource-agent") && !metadata->name) {
-		metadata->name = copy(name);
+		metadata->name = copy_string(name);
 	} else if (!strcmp(element, "parameter")) {
-		metadata->parameters = exit_if_null(reallocarray(metadata->parameters, nr + 1,
-								 sizeof(*metadata->parameters)));
-		metadata->parameters[metadata->nr_parameters++] = (struct agent_parameter){
-			.name = copy(name), .obsoletes = copy(attribute(attributes, "obsoletes")),
-		};
-	} else if (!strcmp(element, "content") && nr && !metadata->parameters[nr - 1].fallback) {
-		metadata->parameters[nr - 1].fallback = copy(attribute(attributes, "default"));
-		metadata->parameters[nr - 1].is_boolean =
-			!strcmp(attribute(attributes, "type") ?: "", "boolean");
+		*array_add(metadata->parameters, metadata->nr_parameters) =
+			(struct agent_parameter){
+				.name = copy_string(name),
+				.obsoletes = copy_string(attribute(attributes, "obsoletes")),
+			};
+	} else if (!strcmp(element, "content") && last && !last->fallback) {
+		last->fallback = copy_string(attribute(attributes, "default"));
+		last->is_boolean = !strcmp(attribute(attributes, "type") ?: "", "boolean");
 	} else if (!strcmp(element, "action")) {
 		metadata->has_off |= !strcmp(name, "off");
 		metadata->has_on |= !strcmp(name, "on");
@@ -92,7 +67,7 @@ static void on_element(void *arg, const char *element, const char **attributes)
 
 static bool metadata_parse(struct agent_metadata *metadata, const char *xml)
 {
-	XML_Parser parser = exit_if_null(XML_ParserCreate(NULL));
+	XML_Parser parser = or_abort(XML_ParserCreate(NULL));
 	bool valid;
 
 	XML_SetUserData(parser, metadata);
@@ -101,10 +76,10 @@ static bool metadata_parse(struct agent_metadata *metadata, const char *xml)
 	XML_ParserFree(parser);
 	if (valid)
 		return true;
-	for (size_t i = 0; i < metadata->nr_parameters; i++) {
-		free(metadata->parameters[i].name);
-		free(metadata->parameters[i].obsoletes);
-		free(metadata->parameters[i].fallback);
+	for_each_in(parameter, metadata->parameters, metadata->nr_parameters) {
+		free(parameter->name);
+		free(parameter->obsoletes);
+		free(parameter->fallback);
 	}
 	free(metadata->parameters);
 	free(metadata->name);
@@ -119,8 +94,8 @@ const struct agent_metadata *agent_metadata_store(const char *path, const char *
 	if (root && !metadata_parse(&entry.metadata, root))
 		return NULL;
 	stat(path, &entry.file);
-	entry.path = copy(path);
-	entries = exit_if_null(malloc(sizeof(entry)));
+	entry.path = copy_string(path);
+	entries = or_abort(malloc(sizeof(entry)));
 	*entries = entry;
 	return &entries->metadata;
 }

@@ -3,8 +3,7 @@
 #ifndef LIB_FENCE_METADATA_H
 #define LIB_FENCE_METADATA_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "settings.h"
 
 struct agent_parameter {
 	char *name;
@@ -30,7 +29,5 @@ const struct agent_metadata *agent_metadata_store(const char *path, const char *
 /* Looks up a parameter by its current or deprecated name. */
 const struct agent_parameter *agent_find_parameter(const struct agent_metadata *metadata,
 						   const char *name);
-/* Compares option names as the agents do, for which "-" and "_" are the same. */
-bool option_names_match(const char *a, const char *b);
 
 #endif

@@ -5,36 +5,45 @@
  * and on the others names that node.
  */
 #include <fcntl.h>
-#include <glob.h>
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
-#include "record.h"
 #include "lib/sys/file.h"
+#include "lib/sys/strbuf.h"
+#include "device.h"
+#include "record.h"
 
-#define PATH_LEN	128
+#define RECORD_PATH	FENCE_RECORD_DIR "/%s.%u.%016" PRIx64
 
-static void format_path(char *path, const char *cluster, uint32_t nodeid, uint64_t digest)
+bool fence_test_applies_to(const struct device *conf)
 {
-	snprintf(path, PATH_LEN, FENCE_RECORD_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, digest);
+	struct fence_device device;
+
+	fence_device_init(&device, conf, NULL);
+	return !device.needs_crash && device.kind != FENCE_KIND_NONE;
 }
 
 time_t passed_test_timestamp(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
-	char path[PATH_LEN];
+	autofree char *path = format(RECORD_PATH, cluster, nodeid, digest);
 	struct stat st;
 
-	format_path(path, cluster, nodeid, digest);
 	return stat(path, &st) ? 0 : st.st_mtime;
+}
+
+time_t fence_test_last_pass_time(const char *cluster, uint32_t nodeid, const struct device *device)
+{
+	return passed_test_timestamp(cluster, nodeid, device_digest(device));
+}
+
+time_t reserve_test_last_pass_time(const char *cluster, uint32_t nodeid)
+{
+	return passed_test_timestamp(cluster, nodeid, RESERVE_DIGEST);
 }
 
 void forget_passed_test(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
-	char path[PATH_LEN];
+	autofree char *path = format(RECORD_PATH, cluster, nodeid, digest);
 
-	format_path(path, cluster, nodeid, digest);
 	unlink(path);
 }
 
@@ -42,14 +51,12 @@ bool fence_record_write(const char *cluster, uint32_t nodeid, uint64_t digest, t
 			uint32_t tester)
 {
 	const struct timespec times[2] = { { .tv_sec = when }, { .tv_sec = when } };
-	char path[PATH_LEN], text[48] = "";
+	autofree char *path = format(RECORD_PATH, cluster, nodeid, digest);
+	autofree char *text = format("version 1\ntester %u\n", tester);
 
 	mkdir(STATE_DIR, 0755);
 	mkdir(FENCE_RECORD_DIR, 0700);
-	format_path(path, cluster, nodeid, digest);
-	if (tester)
-		snprintf(text, sizeof(text), "version 1\ntester %u\n", tester);
-	return file_write_synced(path, 0600, text, strlen(text)) &&
+	return file_write_synced(path, 0600, text, tester ? strlen(text) : 0) &&
 	       !utimensat(AT_FDCWD, path, times, 0);
 }
 
@@ -57,19 +64,12 @@ void fence_record_walk_own(const char *cluster,
 			   void (*fn)(void *arg, uint32_t nodeid, uint64_t digest, time_t when),
 			   void *arg)
 {
-	char prefix[PATH_LEN];
-	size_t len = snprintf(prefix, sizeof(prefix), FENCE_RECORD_DIR "/%s.", cluster);
 	uint64_t digest;
 	uint32_t nodeid;
 	struct stat st;
-	glob_t found;
 
-	if (glob(FENCE_RECORD_DIR "/*", 0, NULL, &found))
-		return;
-	for (char **path = found.gl_pathv; *path; path++)
-		if (!strncmp(*path, prefix, len) &&
-		    sscanf(*path + len, "%u.%" SCNx64, &nodeid, &digest) == 2 &&
-		    !stat(*path, &st) && !st.st_size)
+	for_each_file(path, FENCE_RECORD_DIR "/%s.*", cluster)
+		if (sscanf(basename(path) + strlen(cluster), ".%u.%" SCNx64, &nodeid,
+			   &digest) == 2 && !stat(path, &st) && !st.st_size)
 			fn(arg, nodeid, digest, st.st_mtime);
-	globfree(&found);
 }

@@ -7,9 +7,6 @@
  * whole level has been validated, and no plug is verified until all have been switched off: a guest
  * that moves between two hypervisors meanwhile is found running.
  */
-#include <err.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include "distrust.h"
 #include "keys.h"
@@ -59,6 +56,7 @@ struct fence_run {
 	struct loop *loop;
 	struct fence_order order;
 	struct fence_outcome outcome;
+	struct fence_outcome *awaited;	/* where fence_run_wait() expects the outcome */
 	struct watch timer;
 	struct agent *agent;
 	bool cancelled;
@@ -232,8 +230,8 @@ static bool plug_was_live(const struct fence_device *device)
 {
 	uint64_t digest = device_digest(&device->input);
 
-	for (size_t i = 0; i < sizeof(live_plugs) / sizeof(*live_plugs); i++)
-		if (live_plugs[i] == digest)
+	for_each_of(live, live_plugs)
+		if (*live == digest)
 			return true;
 	return false;
 }
@@ -245,8 +243,7 @@ static void note_live_plug(struct fence_run *run)
 
 	run->guest_found |= current_is_hypervisor(run);
 	if (device->input.plug && !plug_was_live(device))
-		live_plugs[nr++ % (sizeof(live_plugs) / sizeof(*live_plugs))] =
-			device_digest(&device->input);
+		live_plugs[nr++ % ARRAY_SIZE(live_plugs)] = device_digest(&device->input);
 }
 
 static bool plug_exists(const struct fence_run *run, enum plug_listing listing)
@@ -532,9 +529,6 @@ static void run_free(struct fence_run *run)
 /* Takes steps until one has started an agent, or the run has ended. */
 static void run_advance(struct fence_run *run)
 {
-	struct fence_outcome outcome;
-	struct fence_order order;
-
 	while (run->level || run->untried) {
 		if (!run->level)
 			level_begin(run);
@@ -556,10 +550,18 @@ static void run_advance(struct fence_run *run)
 			level_end(run, false);
 		}
 	}
-	outcome = run->outcome;
-	order = run->order;
+
+	struct fence_outcome outcome = run->outcome, *awaited = run->awaited;
+	struct fence_order order = run->order;
+	struct loop *loop = run->loop;
+
 	run_free(run);
-	order.done(order.arg, &outcome);
+	if (awaited) {
+		*awaited = outcome;
+		loop_stop(loop);
+	} else {
+		order.done(order.arg, &outcome);
+	}
 }
 
 static void on_agent_done(void *arg, const struct agent_result *agent)
@@ -583,10 +585,9 @@ static void on_run_timer(struct watch *timer)
 struct fence_run *fence_run_start(struct loop *loop, const struct fence_order *order)
 {
 	const struct target *target = order->target;
-	struct fence_run *run = calloc(1, sizeof(*run) + target->nr_devices * sizeof(*run->slots));
+	struct fence_run *run =
+		or_abort(calloc(1, sizeof(*run) + target->nr_devices * sizeof(*run->slots)));
 
-	if (!run)
-		err(1, "cannot run the fence devices");
 	run->loop = loop;
 	run->order = *order;
 	run->untried = order->devices & (ALL_DEVICES >> (TARGET_DEVICES_MAX - target->nr_devices));
@@ -615,47 +616,13 @@ void fence_run_abort(struct fence_run *run)
 	run_free(run);
 }
 
-/* Passes the callbacks of a waiting caller through, because an order has only one argument. */
-struct waiter {
-	const struct fence_order *order;
-	struct loop *loop;
-	struct fence_outcome outcome;
-};
-
-static bool waiter_starting(void *arg, const struct device *device, const char *action, int timeout)
-{
-	const struct fence_order *order = ((struct waiter *)arg)->order;
-
-	return !order->starting || order->starting(order->arg, device, action, timeout);
-}
-
-static void waiter_finished(void *arg, const struct fence_step *step)
-{
-	const struct fence_order *order = ((struct waiter *)arg)->order;
-
-	if (order->finished)
-		order->finished(order->arg, step);
-}
-
-static void waiter_done(void *arg, const struct fence_outcome *outcome)
-{
-	struct waiter *waiter = arg;
-
-	waiter->outcome = *outcome;
-	loop_stop(waiter->loop);
-}
-
 struct fence_outcome fence_run_wait(const struct fence_order *order)
 {
-	struct waiter waiter = { .order = order, .loop = loop_new() };
-	struct fence_order copy = *order;
+	struct loop *loop = loop_new();
+	struct fence_outcome outcome;
 
-	copy.starting = waiter_starting;
-	copy.finished = waiter_finished;
-	copy.done = waiter_done;
-	copy.arg = &waiter;
-	fence_run_start(waiter.loop, &copy);
-	loop_run(waiter.loop);
-	loop_free(waiter.loop);
-	return waiter.outcome;
+	fence_run_start(loop, order)->awaited = &outcome;
+	loop_run(loop);
+	loop_free(loop);
+	return outcome;
 }

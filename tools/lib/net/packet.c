@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Sniffs the IP packets of one node. A BPF filter keeps other traffic from flooding the socket. */
 #include <arpa/inet.h>
-#include <errno.h>
 #include <linux/filter.h>
 #include <linux/if_ether.h>
 #include <net/if.h>
 #include <netinet/ip.h>
 #include <netinet/ip6.h>
 #include <netpacket/packet.h>
-#include <stdbool.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
+#include "lib/sys/cleanup.h"
 #include "packet.h"
 
 struct program {
@@ -66,15 +63,12 @@ int packet_open_sniffer_socket(int family, const void *address)
 		.sll_protocol = htons(ETH_P_ALL),
 	};
 	/* Protocol 0 receives nothing until bind(), so the filter can be attached first. */
-	int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0), error;
+	autoclose int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
-	if (fd < 0 || (!attach_filter(fd, family, address) &&
-		       !bind(fd, (const struct sockaddr *)&all, sizeof(all))))
-		return fd;
-	error = errno;
-	close(fd);
-	errno = error;
-	return -1;
+	if (fd < 0 || attach_filter(fd, family, address) ||
+	    bind(fd, (const struct sockaddr *)&all, sizeof(all)))
+		return -1;
+	return take_fd(fd);
 }
 
 const char *packet_read_and_describe_sender(int fd, char text[PACKET_SENDER_MAX])

@@ -10,7 +10,7 @@
  * Returns a socket that becomes readable when a packet from @address arrives on any interface, even
  * a packet that the firewall drops. On failure, returns -1 and sets errno.
  */
-int packet_open_sniffer_socket(int family, const void *address);
+[[nodiscard]] int packet_open_sniffer_socket(int family, const void *address);
 
 #define PACKET_SENDER_MAX	64
 

@@ -12,7 +12,7 @@
 
 /* Define the pointer @item, and loop over the first @nr elements of @array, or over all. */
 #define for_each_in(item, array, nr) \
-	for (typeof(&*(array))(item) = (array); (item) != (array) + (nr); (item)++)
+	for (typeof((array) + 0)(item) = (array); (item) != (array) + (nr); (item)++)
 #define for_each_of(item, array)	for_each_in(item, array, ARRAY_SIZE(array))
 
 /* Define "char *@word", and loop over the words of a copy of @text. The body may return. */

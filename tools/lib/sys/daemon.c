@@ -256,6 +256,13 @@ bool daemon_start_thread(void *(*run)(void *arg), void *arg)
 	return !errno;
 }
 
+int daemon_start_without_loop(void)
+{
+	daemon_init(self->name, in_foreground);
+	daemon_protect_from_starvation();
+	return daemon_open_signalfd(false);
+}
+
 void daemon_ready(void)
 {
 	sd_notify(0, "READY=1");

@@ -53,6 +53,8 @@ void daemon_usage_error(const char *fmt, ...);
  * processes inherit the nice value, so they must set their own before running another program.
  */
 struct loop *daemon_start(void);
+/* The same for a daemon that has a loop of its own. Returns a signalfd for SIGTERM and SIGINT. */
+int daemon_start_without_loop(void);
 /* Starts a detached thread with a small stack. Returns false with errno set. */
 [[nodiscard]] bool daemon_start_thread(void *(*run)(void *arg), void *arg);
 void daemon_ready(void);

@@ -10,7 +10,6 @@
 #include "lib/sys/file.h"
 #include "lib/cluster/group_members.h"
 #include "lib/disk/reserved_disks.h"
-#include "vcsctl/fence/fence_test.h"
 #include "vcsctl/fence/reserve_test.h"
 #include "vcsctl/status/status.h"
 #include "check.h"

@@ -26,7 +26,6 @@
 #include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/probe.h"
 #include "fence.h"
-#include "fence_test.h"
 #include "reserve_test.h"
 #include "test_common.h"
 
@@ -152,19 +151,6 @@ static bool liveness_is_restored(const struct liveness *liveness, const struct c
 	if (liveness->write_script)
 		return remote_run(node, false, liveness->write_script) == liveness->healthy_score;
 	return icmp_find_reachable(node, 1) > 0;
-}
-
-time_t fence_test_last_pass_time(const char *cluster, uint32_t nodeid, const struct device *device)
-{
-	return passed_test_timestamp(cluster, nodeid, device_digest(device));
-}
-
-bool fence_test_applies_to(const struct device *conf)
-{
-	struct fence_device device;
-
-	fence_device_init(&device, conf, NULL);
-	return !device.needs_crash && device.kind != FENCE_KIND_NONE;
 }
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"

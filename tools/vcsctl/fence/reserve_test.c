@@ -33,11 +33,6 @@
  * removed by the fence reboots and drops out of the view within this time.
  */
 #define SETTLE_S		6
-/*
- * The digest to pass to record_passed_test(). It is a constant, because reservations have no device
- * settings to hash.
- */
-#define RESERVE_DIGEST		0
 
 struct reserve_test {
 	struct vcsctl *ctl;
@@ -62,11 +57,6 @@ bool cluster_uses_reservations(struct vcsctl *ctl, const char *cluster)
 			 strcmp(vcs_json_str(method, "unfence_state"), "none");
 	json_decref(methods);
 	return found;
-}
-
-time_t reserve_test_last_pass_time(const char *cluster, uint32_t nodeid)
-{
-	return passed_test_timestamp(cluster, nodeid, RESERVE_DIGEST);
 }
 
 static bool is_same_incarnation(const json_t *a, const json_t *b)
