@@ -158,7 +158,6 @@ $(counted): $(unit)/counted/%.o: $(here)/%.c | $(exported)
 
 $(unit)/pathd/nodes_test: mocked += vcs_client_open vcs_client_close vcs_client_begin \
 	vcs_client_put_string vcs_client_dump vcs_client_call
-$(unit)/pathd/nvme_test: mocked += ioctl
 $(unit)/pathd/unfence_test: mocked += ioctl close file_read_line open path_is_unchanged \
 	poll clock_gettime
 
