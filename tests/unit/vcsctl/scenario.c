@@ -13,6 +13,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <sys/mount.h>
+#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include <sys/timex.h>
@@ -82,13 +83,14 @@ int __wrap_usleep(useconds_t us)
 	return 0;
 }
 
-/* A child process behind a pipe gets real time. */
+/* A child process behind a pipe or a pidfd gets real time. */
 int __wrap_poll(struct pollfd *fds, nfds_t nr, int ms)
 {
 	struct stat st;
 
 	for_each_in(entry, fds, nr)
-		if (!fstat(entry->fd, &st) && S_ISFIFO(st.st_mode))
+		if ((!fstat(entry->fd, &st) && S_ISFIFO(st.st_mode)) ||
+		    !pidfd_send_signal(entry->fd, 0, NULL, 0))
 			return __real_poll(fds, nr, ms);
 	int ready = __real_poll(fds, nr, ms > REAL_POLL_MS ? REAL_POLL_MS : ms);
 
@@ -115,6 +117,15 @@ int __wrap_sd_event_source_set_time(sd_event_source *source, uint64_t us)
 	return __real_sd_event_source_set_time(source, us - skipped_ms * 1000);
 }
 
+static bool peer_is_up(const struct line *peer)
+{
+	char *until;
+	long from = strtol(line_value(peer, "down") ?: "0-0", &until, 10);
+
+	return access(line_value(peer, "off") ?: "", F_OK) &&
+	       (skipped_ms < from * 1000 || skipped_ms >= atoi(until + 1) * 1000);
+}
+
 /* Only a peer gets packets. It would answer a timestamp request with the real time. */
 ssize_t __wrap_sendto(int fd, const void *data, size_t len, int flags, const struct sockaddr *to,
 		      socklen_t to_len)
@@ -131,6 +142,7 @@ ssize_t __wrap_sendto(int fd, const void *data, size_t len, int flags, const str
 		return len;
 	for_each_line(peer, "peer")
 		if (inet_addr(line_value(peer, "address")) == in->sin_addr.s_addr &&
+		    peer_is_up(peer) &&
 		    len <= strtoul(line_value(peer, "mtu") ?: "65535", NULL, 10) &&
 		    (protocol != IPPROTO_TCP || !line_value(peer, "drops_tcp")))
 			return __real_sendto(fd, data, len, flags, to, to_len);

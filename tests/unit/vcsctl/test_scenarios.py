@@ -23,6 +23,7 @@ removes lines, and the value "-" removes a key. "ago=SECONDS" sets time_ns. In "
     file PATH [ago=SECONDS]     is followed by its indented text; "link PATH to=..." is a symlink
     guestd                      is followed by the indented reply of vcs-guestd, if it has one
     peer ADDRESS [mtu=BYTES] [udp=PORT] [drops_tcp=1]       answers ping
+         [off=PATH] [down=FROM-UNTIL]   except while that file exists, or between these seconds
     ip ARGUMENTS                configures the network
     host [name=...] [uid=N] [terminal=1] [columns=N] [no_module=1] [unsynchronized=1]
          [uptime=SECONDS] [clock_offset=SECONDS from the real time]
