@@ -66,7 +66,7 @@ def bind_datagram_socket(address):
     ('vcs-guestd --hook vcs-guestd-probe prepare', 1, 'vcs-hook-probe-ok'),
     ('vcs-corosyncd -h', 0, 'usage: vcs-corosyncd'),
     ('vcs-corosyncd --frob', 2, 'usage: vcs-corosyncd'),
-    ('vcs-corosyncd x', 2, 'is an unexpected argument'),
+    ('vcs-corosyncd x', 2, 'unexpected argument'),
     ('vcs-corosyncd -n $(printf %0100d 0)', 2, 'is not a valid cluster name'),
 ])
 def test_command_line_gives_expected_status_and_message(shell, command, status, message):

@@ -13,10 +13,10 @@ void node_log(struct node *node, const char *fmt, ...)
 	char text[NODE_LINE_MAX];
 	va_list args;
 
-	va_start(args, fmt);
+	va_start(args);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	node->env.log(node->env.arg, text);
+	node->env.log(node, text);
 }
 
 void node_schedule_bridge_reconnect(struct node *node, const char *what)
@@ -31,17 +31,6 @@ void node_schedule_bridge_reconnect(struct node *node, const char *what)
 	node->phase = NODE_UNCLAIMED;
 }
 
-/*
- * Return true if @ret, the result of a bridge call, shows that the cluster no longer exists in the
- * kernel. That is the only error after which the daemon may leave the CPG group.
- */
-static bool cluster_is_gone(const struct node *node, int ret)
-{
-	return ret == -ENOPROTOOPT ||
-	       (ret == -ENOENT &&
-		!strcmp(vcs_bridge_error(node->bridge)->attr, "CLUSTER"));
-}
-
 bool node_handle_bridge_result(struct node *node, int ret, const char *what)
 {
 	if (!ret)
@@ -51,7 +40,9 @@ bool node_handle_bridge_result(struct node *node, int ret, const char *what)
 		node->closing = true;
 		return true;
 	}
-	if (cluster_is_gone(node, ret)) {
+	/* Only if the cluster no longer exists in the kernel may the daemon leave the CPG group. */
+	if (ret == -ENOPROTOOPT ||
+	    (ret == -ENOENT && !strcmp(vcs_bridge_error(node->bridge)->attr, "CLUSTER"))) {
 		node_log(node, "the kernel reports that this node has left the cluster");
 		node->reclaiming = false;
 		node->phase = NODE_UNCLAIMED;
@@ -77,16 +68,12 @@ void node_evict_self(struct node *node, enum vcs_leave_reason reason, const char
 	node_handle_bridge_result(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
 }
 
-/* Drop the messages that were submitted in an earlier view. */
-static void drop_msgs_from_old_views(struct node *node)
+static void drop_oldest_submit(struct node *node)
 {
-	while (node->nr_submits &&
-	       node_get_submit_request(node, 0)->generation < node->generation) {
-		node->first_submit = (node->first_submit + 1) % NODE_SUBMITS_MAX;
-		node->nr_submits--;
-	}
-	node->nr_given = 0;
-	node->batch_senders = 0;
+	node->first_submit = (node->first_submit + 1) % NODE_SUBMITS_MAX;
+	node->nr_submits--;
+	if (node->nr_given)
+		node->nr_given--;
 }
 
 static const struct sockaddr_storage *lookup_node_address(struct node *node, u32 nodeid)
@@ -95,7 +82,7 @@ static const struct sockaddr_storage *lookup_node_address(struct node *node, u32
 		&node->addrs[cman_node_index(&node->sm.config.nodes, nodeid)];
 
 	if (!addr->ss_family)
-		node->env.address(node->env.arg, nodeid, addr);
+		node->env.address(nodeid, addr);
 	return addr;
 }
 
@@ -108,23 +95,24 @@ static void drop_stale_addresses(struct node *node)
 		memset(&node->addrs[i], 0, sizeof(node->addrs[i]));
 }
 
-static void fill_bridge_view(struct node *node, struct vcs_bridge_view *to,
-			     const struct cman_view *from, struct vcs_bridge_member *members,
-			     struct vcs_bridge_departed *departed)
+void node_publish_view(struct node *node, const struct cman_view *from)
 {
-	u32 i;
+	struct vcs_bridge_member members[CMAN_NODES_MAX];
+	struct vcs_bridge_departed departed[CMAN_NODES_MAX];
+	struct vcs_bridge_view view = {
+		.generation = from->generation,
+		.expected_votes = from->expected_votes,
+		.quorum = from->quorum,
+		.nr_members = from->nr_members,
+		.members = members,
+		.nr_departed = from->nr_departed,
+		.departed = departed,
+		.nr_fenced = from->nr_fenced,
+		.fenced = from->fenced,
+	};
 
-	memcpy(to->uuid, from->uuid.id, VCS_UUID_LEN);
-	to->generation = from->generation;
-	to->expected_votes = from->expected_votes;
-	to->quorum = from->quorum;
-	to->nr_members = from->nr_members;
-	to->members = members;
-	to->nr_departed = from->nr_departed;
-	to->departed = departed;
-	to->nr_fenced = from->nr_fenced;
-	to->fenced = from->fenced;
-	for (i = 0; i < from->nr_members; i++)
+	memcpy(view.uuid, from->uuid.id, VCS_UUID_LEN);
+	for (u32 i = 0; i < from->nr_members; i++)
 		members[i] = (struct vcs_bridge_member){
 			.incarnation = from->members[i].incarnation,
 			.joined_generation = from->members[i].joined_generation,
@@ -133,46 +121,23 @@ static void fill_bridge_view(struct node *node, struct vcs_bridge_view *to,
 			.prev_fenced = from->members[i].flags & VCS_MEMBER_PREV_FENCED,
 			.addr = *lookup_node_address(node, from->members[i].nodeid),
 		};
-	for (i = 0; i < from->nr_departed; i++)
+	for (u32 i = 0; i < from->nr_departed; i++)
 		departed[i] = (struct vcs_bridge_departed){
 			.incarnation = from->departed[i].incarnation,
 			.nodeid = from->departed[i].nodeid,
 			.reason = from->departed[i].reason,
 		};
-}
-
-void node_publish_view(struct node *node, const struct cman_view *from)
-{
-	struct vcs_bridge_member members[CMAN_NODES_MAX];
-	struct vcs_bridge_departed departed[CMAN_NODES_MAX];
-	struct vcs_bridge_view view = { 0 };
-
-	fill_bridge_view(node, &view, from, members, departed);
 	if (!node->closing &&
 	    !node_handle_bridge_result(node, vcs_bridge_publish_view(node->bridge, &view), "VIEW"))
 		return;
 	node->uuid = from->uuid;
 	node->generation = from->generation;
 	node->position = 0;
-	drop_msgs_from_old_views(node);
+	while (node->nr_submits && node_get_submit_request(node, 0)->generation < node->generation)
+		drop_oldest_submit(node);
+	node->nr_given = 0;
+	node->batch_senders = 0;
 	node_log(node, "view %llu: %u members", node->generation, from->nr_members);
-}
-
-/*
- * Remove the oldest submit request if the message's sender, @from, is this node. Returns the
- * sequence number of that request, or 0 for a message from another node.
- */
-static u64 dequeue_submit_if_own_msg(struct node *node, u32 from)
-{
-	u64 seq = node_get_submit_request(node, 0)->seq;
-
-	if (from != node->sm.config.nodeid)
-		return 0;
-	node->first_submit = (node->first_submit + 1) % NODE_SUBMITS_MAX;
-	node->nr_submits--;
-	if (node->nr_given)
-		node->nr_given--;
-	return seq;
 }
 
 /*
@@ -181,33 +146,34 @@ static u64 dequeue_submit_if_own_msg(struct node *node, u32 from)
  */
 void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 {
-	struct vcs_bridge_msg *msg;
+	bool is_own = from == node->sm.config.nodeid;
 
-	/*
-	 * Do not deliver the message: this node is leaving the cluster, so the kernel has dropped
-	 * its submit requests.
-	 */
+	/* If this node is leaving the cluster, the kernel has dropped its submit requests. */
 	if (node->closing) {
 		node->position++;
 		return;
 	}
-	if (from == node->sm.config.nodeid && !node->nr_submits) {
+	if (is_own && !node->nr_submits) {
 		node_schedule_bridge_reconnect(node,
 					       "received an agreed message from this node with no pending submit request");
 		return;
 	}
 	if (node->nr_msgs == ARRAY_SIZE(node->msgs))
 		node_deliver_msgs(node);
-	msg = &node->msgs[node->nr_msgs++];
+
+	struct vcs_bridge_msg *msg = &node->msgs[node->nr_msgs++];
+
 	*msg = (struct vcs_bridge_msg){
 		.generation = node->generation,
 		.position = ++node->position,
-		.seq = dequeue_submit_if_own_msg(node, from),
+		.seq = is_own ? node_get_submit_request(node, 0)->seq : 0,
 		.from = from,
 		.data = data,
 		.len = len,
 	};
 	memcpy(msg->uuid, node->uuid.id, VCS_UUID_LEN);
+	if (is_own)
+		drop_oldest_submit(node);
 }
 
 /* Maximum time for which the leader delays a decision in order to batch more messages. */
@@ -221,12 +187,11 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
  */
 static void node_start_batching(struct node *node)
 {
-	u64 now = node->env.now_ms(node->env.arg);
+	u64 now = node->env.now_ms();
 	u64 took = now - node->sm.consensus.started_ms;
-	u32 i;
 
 	node->batch_senders = 0;
-	for (i = 0; i < node->nr_msgs; i++)
+	for (u32 i = 0; i < node->nr_msgs; i++)
 		node->batch_senders |= cman_bit(cman_node_index(&node->sm.config.nodes,
 								node->msgs[i].from));
 	node->batch_until_ms = now + 1 + min_t(u64, took, GATHER_MAX_MS);
@@ -234,7 +199,7 @@ static void node_start_batching(struct node *node)
 
 int node_batch_wait_ms(const struct node *node)
 {
-	u64 now = node->env.now_ms(node->env.arg);
+	u64 now = node->env.now_ms();
 	cman_set here = 0;
 	u32 i;
 
@@ -288,13 +253,6 @@ void node_report_quorum_state(struct node *node)
 				  "QUORATE");
 }
 
-static void handle_quorate_action(struct node *node, const struct cman_action *action)
-{
-	node->quorate = action->quorate.quorate;
-	cman_format_quorum(&node->sm.config, action, node->reason, sizeof(node->reason));
-	node_report_quorum_state(node);
-}
-
 static void request_fence(struct node *node, const struct cman_action *action)
 {
 	struct cman_event event = {
@@ -337,37 +295,6 @@ void node_fail_join(struct node *node, int err, const char *reason)
 				  "JOIN_FAILED");
 }
 
-static void report_refused_join_to_kernel(struct node *node, const struct cman_action *action)
-{
-	char reason[VCS_REASON_MAX + 1];
-	int err = cman_format_refusal(action, reason, sizeof(reason));
-
-	node_fail_join(node, err, reason);
-}
-
-static void complete_leave(struct node *node)
-{
-	node_log(node, "left the cluster");
-	node->phase = NODE_ENDED;
-	if (node->leave_seq)
-		node_handle_bridge_result(node, vcs_bridge_result(node->bridge, node->leave_seq),
-					  "RESULT");
-}
-
-/*
- * Report a suspect node to the kernel. Errors are ignored, except -EPERM, which means that the
- * daemon no longer owns the bridge.
- */
-static void report_suspect_node(struct node *node, const struct cman_action *action)
-{
-	int ret = vcs_bridge_suspect(node->bridge, action->suspect.nodeid,
-				     action->suspect.suspect,
-				     cman_suspect_reason_text(action->suspect.reason));
-
-	if (ret == -EPERM)
-		node_schedule_bridge_reconnect(node, "SUSPECT");
-}
-
 /* Log the text of a CMAN_ACT_LOG action, unless it repeats the previous CMAN_ACT_LOG. */
 static void log_protocol_event(struct node *node, const struct cman_action *action)
 {
@@ -395,8 +322,7 @@ static void log_protocol_event(struct node *node, const struct cman_action *acti
 static void send_or_buffer_packet(struct node *node, const struct cman_action *action)
 {
 	if (action->send.data[0] != CMAN_MSG_SUBMIT) {
-		node->env.send(node->env.arg, node, action->send.dst,
-			       action->send.data, action->send.len);
+		node->env.send(node, action->send.dst, action->send.data, action->send.len);
 		return;
 	}
 	node->submit_dst = action->send.dst;
@@ -410,21 +336,15 @@ void node_send_buffered_packet(struct node *node)
 		node->submit_len = 0;
 	if (node->phase != NODE_ACTIVE || !node->submit_len || node->submit_in_flight)
 		return;
-	node->env.send(node->env.arg, node, node->submit_dst, node->submit_buf, node->submit_len);
+	node->env.send(node, node->submit_dst, node->submit_buf, node->submit_len);
 	node->submit_in_flight = true;
 	node->submit_len = 0;
 }
 
-static void report_eviction(struct node *node, const struct cman_action *action)
+static void run_protocol_action(struct node *node, const struct cman_action *action)
 {
 	char reason[VCS_REASON_MAX + 1];
 
-	cman_format_eviction(action, reason, sizeof(reason));
-	node_evict_self(node, action->evicted.reason, reason);
-}
-
-static void run_protocol_action(struct node *node, const struct cman_action *action)
-{
 	switch (action->type) {
 	case CMAN_ACT_SEND:
 		send_or_buffer_packet(node, action);
@@ -436,7 +356,9 @@ static void run_protocol_action(struct node *node, const struct cman_action *act
 		node_queue_msg(node, action->agreed.from, action->agreed.data, action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
-		handle_quorate_action(node, action);
+		node->quorate = action->quorate.quorate;
+		cman_format_quorum(&node->sm.config, action, node->reason, sizeof(node->reason));
+		node_report_quorum_state(node);
 		break;
 	case CMAN_ACT_FENCE:
 		request_fence(node, action);
@@ -445,16 +367,25 @@ static void run_protocol_action(struct node *node, const struct cman_action *act
 		ask_kernel_if_node_may_join(node, action);
 		break;
 	case CMAN_ACT_SUSPECT:
-		report_suspect_node(node, action);
+		/* Only the loss of the bridge matters. */
+		if (vcs_bridge_suspect(node->bridge, action->suspect.nodeid, action->suspect.suspect,
+				       cman_suspect_reason_text(action->suspect.reason)) == -EPERM)
+			node_schedule_bridge_reconnect(node, "SUSPECT");
 		break;
 	case CMAN_ACT_EVICTED:
-		report_eviction(node, action);
+		cman_format_eviction(action, reason, sizeof(reason));
+		node_evict_self(node, action->evicted.reason, reason);
 		break;
 	case CMAN_ACT_LEFT:
-		complete_leave(node);
+		node_log(node, "left the cluster");
+		node->phase = NODE_ENDED;
+		if (node->leave_seq)
+			node_handle_bridge_result(node,
+						  vcs_bridge_result(node->bridge, node->leave_seq),
+						  "RESULT");
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
-		report_refused_join_to_kernel(node, action);
+		node_fail_join(node, cman_format_refusal(action, reason, sizeof(reason)), reason);
 		break;
 	case CMAN_ACT_LOG:
 		log_protocol_event(node, action);

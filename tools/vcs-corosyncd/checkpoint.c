@@ -13,8 +13,8 @@
 /* Size of the header's fixed part. At config_version 0, the header also lists each node. */
 #define CHECKPOINT_HEADER_LEN	30
 
-_Static_assert(CHECKPOINT_HEADER_LEN + CMAN_CHECKPOINT_MAX <= VCS_USERBRIDGE_STATE_MAX,
-	       "the checkpoint must fit in the kernel's buffer");
+static_assert(CHECKPOINT_HEADER_LEN + CMAN_CHECKPOINT_MAX <= VCS_USERBRIDGE_STATE_MAX,
+	      "the checkpoint must fit in the kernel's buffer");
 
 enum {
 	CHECKPOINT_TWO_NODE		= 1 << 0,
@@ -140,18 +140,17 @@ static bool find_undelivered_view_or_msgs(struct node *node, u64 position)
 void node_init_state_machine(struct node *node, const struct cman_config *config)
 {
 	struct vcs_uuid uuid;
-	u32 i;
 
-	for (i = 0; i < VCS_UUID_LEN; i++)
-		uuid.id[i] = (u8)node->env.random(node->env.arg);
-	cman_sm_init(&node->sm, config, node->incarnation, &node->join_info,
-		     &uuid, node->env.now_ms(node->env.arg));
+	for (u32 i = 0; i < VCS_UUID_LEN; i++)
+		uuid.id[i] = (u8)node->env.random();
+	cman_sm_init(&node->sm, config, node->incarnation, &node->join_info, &uuid,
+		     node->env.now_ms());
 }
 
 static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 {
 	struct cman_reader r = { .p = data, .len = len };
-	u64 now = node->env.now_ms(node->env.arg), position;
+	u64 now = node->env.now_ms(), position;
 	struct cman_config config;
 	bool has_stored;
 
@@ -163,19 +162,16 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 	 * unknown until the file is next written.
 	 */
 	node->sm.reconfig.stored = has_stored;
-	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now,
-					node->env.random(node->env.arg)) &&
+	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now, node->env.random()) &&
 	       find_undelivered_view_or_msgs(node, position);
 }
 
 static void load_kernel_snapshot(struct node *node, const struct vcs_bridge_snapshot *snapshot)
 {
-	u32 i;
-
 	memset(&node->join_info, 0, sizeof(node->join_info));
 	memset(node->addrs, 0, sizeof(node->addrs));
 	node->join_info.load_id = snapshot->load_id;
-	for (i = 0; i < VCS_PREV_INCARNATIONS_MAX; i++)
+	for (u32 i = 0; i < VCS_PREV_INCARNATIONS_MAX; i++)
 		node->join_info.prev_incarnations[i] = snapshot->prev_incarnations[i];
 	memcpy(node->join_info.machine_id, snapshot->machine_id, VCS_MACHINE_ID_LEN);
 	node->join_info.drained = snapshot->drained;
@@ -187,7 +183,7 @@ static void load_kernel_snapshot(struct node *node, const struct vcs_bridge_snap
 	node->nr_missing_msgs = 0;
 	node->missing_view = false;
 	node->suspended = snapshot->suspended;
-	node->suspended_until_ms = node->env.now_ms(node->env.arg) + node->grace_ms / 2;
+	node->suspended_until_ms = node->env.now_ms() + node->grace_ms / 2;
 	node->join_requested = false;
 	node->leave_seq = 0;
 	node->closing = false;
@@ -245,7 +241,7 @@ void node_take_bridge_ownership(struct node *node)
 	}
 	node->error_logged = false;
 	node->phase = NODE_IDLE;
-	node->env.claimed(node->env.arg);
+	node->env.claimed(node);
 	load_kernel_snapshot(node, &snapshot);
 	restore_state_or_evict(node, &snapshot);
 }
@@ -280,13 +276,11 @@ void node_resume_cluster(struct node *node)
 		node->suspended = false;
 		node->reported_generation = node->generation;
 		node->reported_quorate = quorate;
-		if (!node_handle_bridge_result(node,
-					       vcs_bridge_resume(node->bridge, node->uuid.id,
-								 node->generation, quorate,
-								 quorate ?
-								 "enough votes are reachable" :
-								 node->reason),
-					       "RESUME"))
+
+		int ret = vcs_bridge_resume(node->bridge, node->uuid.id, node->generation, quorate,
+					    quorate ? "enough votes are reachable" : node->reason);
+
+		if (!node_handle_bridge_result(node, ret, "RESUME"))
 			return;
 		node_log(node, "resumed view %llu, %squorate", node->generation,
 			 quorate ? "" : "not ");

@@ -11,6 +11,8 @@
 #define FENCE_DELAY_MS	8000
 #define JOIN_WAIT_S	60
 
+#define refuse(error, ...)	(scnprintf(error, CONFIG_ERROR_MAX, __VA_ARGS__), false)
+
 void conf_add_node(struct corosync_conf *conf, u32 nodeid, u32 votes)
 {
 	if (!nodeid)
@@ -35,46 +37,32 @@ void config_set_protocol_params(struct cman_config *config, u32 grace_ms)
 	config->nodelist_digest = cman_nodelist_digest(&config->nodes, grace_ms);
 }
 
-static u32 highest_nodeid(const struct corosync_conf *conf)
-{
-	u32 highest = 0;
-
-	for (u32 i = 0; i < conf->nodes.nr; i++)
-		highest = max_t(u32, highest, conf->nodes.node[i].nodeid);
-	return highest;
-}
-
 bool conf_check(const struct corosync_conf *conf, char *error)
 {
 	u32 votes = cman_sum_votes(&conf->nodes, cman_configured_nodes(&conf->nodes));
 
 	if (conf->reload_failed)
-		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync's last reload failed: correct corosync.conf and reload");
-	else if (conf->unsupported_option)
-		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync's %s can lower the quorum: remove it from corosync.conf",
-			  conf->unsupported_option);
-	else if (conf->nodeid_missing)
-		scnprintf(error, CONFIG_ERROR_MAX,
-			  "a node in corosync's nodelist has no nodeid: assign one");
-	else if (conf->too_many_nodes)
-		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync's nodelist has more than %u nodes", CMAN_NODES_MAX);
-	else if (!conf->nodes.nr)
-		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync has no nodelist: list all nodes in corosync.conf");
-	else if (highest_nodeid(conf) > VCS_NODEID_MAX)
-		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync's nodeid %u is above %u: assign a lower one",
-			  highest_nodeid(conf), VCS_NODEID_MAX);
-	else if (conf->expected_votes && conf->expected_votes != votes)
-		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync's quorum.expected_votes is %u, but the nodelist has %u votes: remove the option",
-			  conf->expected_votes, votes);
-	else
-		return true;
-	return false;
+		return refuse(error,
+			      "corosync's last reload failed: correct corosync.conf and reload");
+	if (conf->unsupported_option)
+		return refuse(error,
+			      "corosync's %s can lower the quorum: remove it from corosync.conf",
+			      conf->unsupported_option);
+	if (conf->nodeid_missing)
+		return refuse(error, "a node in corosync's nodelist has no nodeid: assign one");
+	if (conf->too_many_nodes)
+		return refuse(error, "corosync's nodelist has more than %u nodes", CMAN_NODES_MAX);
+	if (!conf->nodes.nr)
+		return refuse(error, "corosync has no nodelist: list all nodes in corosync.conf");
+	for (u32 i = conf->nodes.nr; i--;)
+		if (conf->nodes.node[i].nodeid > VCS_NODEID_MAX)
+			return refuse(error, "corosync's nodeid %u is above %u: assign a lower one",
+				      conf->nodes.node[i].nodeid, VCS_NODEID_MAX);
+	if (conf->expected_votes && conf->expected_votes != votes)
+		return refuse(error,
+			      "corosync's quorum.expected_votes is %u, but the nodelist has %u votes: remove the option",
+			      conf->expected_votes, votes);
+	return true;
 }
 
 /* If @opt is @name followed by a valid number, store the number in @value and return true. */
@@ -88,32 +76,21 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 {
 	u32 value;
 
-	if (!len)
-		return true;
-	if (parse_numeric_option(opt, "nodeid=", &value)) {
-		if (value == config->nodeid)
-			return true;
-		scnprintf(error, CONFIG_ERROR_MAX,
-			  "nodeid=%u differs from corosync's node ID %u: omit the option",
-			  value, config->nodeid);
-		return false;
-	}
-	if (parse_numeric_option(opt, "fence_delay=", &value)) {
+	if (parse_numeric_option(opt, "nodeid=", &value))
+		return value == config->nodeid ||
+		       refuse(error, "nodeid=%u differs from corosync's node ID %u: omit the option",
+			      value, config->nodeid);
+	if (parse_numeric_option(opt, "fence_delay=", &value))
 		config->fence_delay_ms = value;
-		return true;
-	}
-	if (parse_numeric_option(opt, "join_wait=", &value)) {
+	else if (parse_numeric_option(opt, "join_wait=", &value))
 		config->join_wait_ms = value * 1000;
-		return true;
-	}
-	if (parse_numeric_option(opt, "reboot_fences=", &value)) {
+	else if (parse_numeric_option(opt, "reboot_fences=", &value))
 		config->reboot_fences = value;
-		return true;
-	}
-	scnprintf(error, CONFIG_ERROR_MAX,
-		  "invalid option \"%.*s\"; valid: nodeid=, fence_delay=MS, join_wait=SECONDS, reboot_fences=0|1",
-		  (int)min_t(size_t, len, 24), opt);
-	return false;
+	else if (len)
+		return refuse(error,
+			      "invalid option \"%.*s\"; valid: nodeid=, fence_delay=MS, join_wait=SECONDS, reboot_fences=0|1",
+			      (int)min_t(size_t, len, 24), opt);
+	return true;
 }
 
 bool config_build(struct cman_config *config,
@@ -138,9 +115,7 @@ bool config_build(struct cman_config *config,
 	config_set_protocol_params(config, grace_ms);
 	config->hold_ms = max_t(u32, config->hold_ms, conf->ring_ms + STOP_MARGIN_MS);
 	bad = cman_config_check(config);
-	if (bad)
-		scnprintf(error, CONFIG_ERROR_MAX, "corosync.conf: %s", bad);
-	return !bad;
+	return !bad || refuse(error, "corosync.conf: %s", bad);
 }
 
 u64 conf_digest(const struct corosync_conf *conf)

@@ -34,7 +34,7 @@ struct frame {
 /* Write the header of @frame, FRAME_HEADER_LEN bytes, to @buf. */
 void frame_encode_header(const struct frame *frame, u8 *buf);
 /* Parse @buf into @frame. Returns false if @buf is malformed or has a different FRAME_VERSION. */
-bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
+[[nodiscard]] bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
 /*
  * Return a digest of @grace_ms and of the cluster's initial nodelist. Nodes with equal digests
  * assign the same index to each node.

@@ -8,11 +8,7 @@
 #include <corosync/cfg.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include "links.h"
-
-/* The stack is kept small, because it is locked in memory. */
-#define STACK_SIZE	(256 * 1024)
 
 struct links {
 	u32 local_nodeid;
@@ -74,7 +70,7 @@ static bool poll_links(corosync_cfg_handle_t cfg, struct links *links)
 	return true;
 }
 
-static void *poller_thread(void *)
+void *links_poller_main(void *)
 {
 	static struct links links;
 	corosync_cfg_handle_t cfg;
@@ -99,19 +95,6 @@ static void *poller_thread(void *)
 	return NULL;
 }
 
-int links_start_poller(void)
-{
-	pthread_attr_t attr;
-	pthread_t thread;
-	sigset_t all;
-
-	sigfillset(&all);
-	pthread_attr_init(&attr);
-	pthread_attr_setstacksize(&attr, STACK_SIZE);
-	pthread_attr_setsigmask_np(&attr, &all);
-	return -pthread_create(&thread, &attr, poller_thread, NULL);
-}
-
 void links_on_bridge_claimed(void)
 {
 	reported.nr = 0;
@@ -120,9 +103,8 @@ void links_on_bridge_claimed(void)
 void links_tick(struct node *node)
 {
 	const struct corosync_conf *conf = &node->sync.conf;
-	int ret;
 
-	/* The poller may have a lower priority, so do not wait for it. */
+	/* Never wait for another thread. */
 	if (pthread_mutex_trylock(&lock))
 		return;
 	wanted.local_nodeid = conf->nodeid;
@@ -135,7 +117,8 @@ void links_tick(struct node *node)
 		polled.nr = 0;
 	if (polled.nr && memcmp(&polled, &reported, sizeof(polled))) {
 		/* If the daemon has lost the bridge, its next ping notices. */
-		ret = vcs_bridge_report_nodes(node->bridge, polled.nodes, polled.nr);
+		int ret = vcs_bridge_report_nodes(node->bridge, polled.nodes, polled.nr);
+
 		if (!ret || ret == -EOPNOTSUPP)
 			reported = polled;
 	}

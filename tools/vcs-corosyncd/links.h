@@ -5,8 +5,8 @@
 
 #include "node.h"
 
-/* Returns 0 or a negative errno. */
-[[nodiscard]] int links_start_poller(void);
+/* Runs in a thread of its own. */
+void *links_poller_main(void *unused);
 /* Report what has changed. Call on every heartbeat; never waits for corosync. */
 void links_tick(struct node *node);
 void links_on_bridge_claimed(void);

@@ -2,14 +2,12 @@
 /* Detects lost nodes (from ring changes) and corosync stalls (our messages stop coming back). */
 #include "liveness.h"
 
-static bool nodeid_is_in_list(u32 nodeid, const u32 *list, size_t nr)
+/* Returns the empty set for the local node, and for a node that is not configured. */
+static cman_set peer_bit(const struct cman_config *config, u32 nodeid)
 {
-	size_t i;
+	u32 index = cman_node_index(&config->nodes, nodeid);
 
-	for (i = 0; i < nr; i++)
-		if (list[i] == nodeid)
-			return true;
-	return false;
+	return index == CMAN_NO_INDEX || nodeid == config->nodeid ? 0 : cman_bit(index);
 }
 
 cman_set nodes_outside_ring(const struct cman_config *config, const u32 *ring, size_t nr)
@@ -18,35 +16,29 @@ cman_set nodes_outside_ring(const struct cman_config *config, const u32 *ring, s
 	u32 i;
 
 	cman_for_each(i, cman_configured_nodes(&config->nodes))
-		if (config->nodes.node[i].nodeid != config->nodeid &&
-		    !nodeid_is_in_list(config->nodes.node[i].nodeid, ring, nr))
-			absent |= cman_bit(i);
+		absent |= peer_bit(config, config->nodes.node[i].nodeid);
+	while (nr--)
+		absent &= ~peer_bit(config, ring[nr]);
 	return absent;
 }
 
-/* A node is not reported as lost while another process on that node is still in the CPG group. */
-cman_set nodes_lost_from_cpg(const struct cman_config *config, const u32 *members,
-			     size_t nr_members, const struct ring_departure *departed,
-			     size_t nr_departed)
+cman_set nodes_lost_from_cpg(const struct cman_config *config, const struct cpg_address *members,
+			     size_t nr_members, const struct cpg_address *left, size_t nr_left)
 {
 	cman_set lost = 0;
-	size_t n;
 
-	for (n = 0; n < nr_departed; n++) {
-		u32 index = cman_node_index(&config->nodes, departed[n].nodeid);
-
-		if (index != CMAN_NO_INDEX && departed[n].reason != RING_PROC_DOWN &&
-		    departed[n].nodeid != config->nodeid &&
-		    !nodeid_is_in_list(departed[n].nodeid, members, nr_members))
-			lost |= cman_bit(index);
-	}
+	for (size_t i = 0; i < nr_left; i++)
+		if (left[i].reason != CPG_REASON_PROCDOWN)
+			lost |= peer_bit(config, left[i].nodeid);
+	/* Another process on that node may still be in the group. */
+	for (size_t i = 0; i < nr_members; i++)
+		lost &= ~peer_bit(config, members[i].nodeid);
 	return lost;
 }
 
 void loopback_init(struct loopback *lb, u32 limit)
 {
-	memset(lb, 0, sizeof(*lb));
-	lb->limit = limit;
+	*lb = (struct loopback){ .limit = limit };
 	loopback_set_barrier(lb);
 }
 

@@ -8,28 +8,15 @@
 #ifndef COROSYNCD_LIVENESS_H
 #define COROSYNCD_LIVENESS_H
 
+#include <corosync/cpg.h>
 #include "../../cman_plugin/proto/types.h"
-
-/* Why a daemon left the CPG group. */
-enum ring_leave_reason {
-	/* The daemon has died, but its node is still in the ring. */
-	RING_PROC_DOWN,
-	RING_LEFT,		/* the daemon left because its node left the cluster */
-	RING_NODE_DOWN,
-};
-
-struct ring_departure {
-	u32 nodeid;
-	enum ring_leave_reason reason;
-};
 
 /* Return the configured nodes, other than the local node, that are not in the ring. */
 cman_set nodes_outside_ring(const struct cman_config *config, const u32 *ring, size_t nr);
 
 /* Return the nodes that are lost in a CPG membership change. @members is the new membership. */
-cman_set nodes_lost_from_cpg(const struct cman_config *config, const u32 *members,
-			     size_t nr_members, const struct ring_departure *departed,
-			     size_t nr_departed);
+cman_set nodes_lost_from_cpg(const struct cman_config *config, const struct cpg_address *members,
+			     size_t nr_members, const struct cpg_address *left, size_t nr_left);
 
 /*
  * Corosync delivers a node's own messages back to that node, in total order with all other

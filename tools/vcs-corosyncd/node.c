@@ -24,10 +24,7 @@ bool node_is_reconnecting_to_bridge(const struct node *node)
 
 void node_report_peers_lost(struct node *node, cman_set nodes)
 {
-	struct cman_event event = {
-		.type = CMAN_EV_LOST,
-		.lost = { .nodes = nodes },
-	};
+	struct cman_event event = { .type = CMAN_EV_LOST, .lost.nodes = nodes };
 	char text[128];
 
 	if (node->phase != NODE_ACTIVE || !nodes)
@@ -69,7 +66,7 @@ void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t
 void node_set_corosync_quorate(struct node *node, bool quorate)
 {
 	if (quorate && !node->corosync_quorate)
-		node->may_fence_ms = node->env.now_ms(node->env.arg) + REJOIN_MS;
+		node->may_fence_ms = node->env.now_ms() + REJOIN_MS;
 	node->corosync_quorate = quorate;
 	if (node->phase == NODE_ACTIVE && !node->suspended)
 		node_report_quorum_state(node);
@@ -91,7 +88,7 @@ static void node_start_protocol_if_ready(struct node *node)
 	char reason[CONFIG_ERROR_MAX];
 
 	if (node->phase != NODE_IDLE || !node->join_requested ||
-	    !node->env.conf(node->env.arg, conf))
+	    !node->env.conf(node, conf))
 		return;
 	node->join_requested = false;
 	if (!config_build(&config, conf, node->options, node->grace_ms, reason)) {
@@ -107,10 +104,7 @@ static void node_start_protocol_if_ready(struct node *node)
 
 void node_tick(struct node *node, u32 late_ms)
 {
-	struct cman_event event = {
-		.type = CMAN_EV_TICK,
-		.tick = { .late_ms = late_ms },
-	};
+	struct cman_event event = { .type = CMAN_EV_TICK, .tick.late_ms = late_ms };
 
 	if (node->phase == NODE_UNCLAIMED) {
 		node_take_bridge_ownership(node);
@@ -134,13 +128,11 @@ void node_tick(struct node *node, u32 late_ms)
 
 /* Requests from the kernel */
 
-static void on_join_request(struct vcs_bridge *bridge, uint64_t seq,
-			    uint64_t incarnation, const char *options, void *arg)
+static void on_join_request(struct vcs_bridge *, uint64_t, uint64_t incarnation,
+			    const char *options, void *arg)
 {
 	struct node *node = arg;
 
-	(void)bridge;
-	(void)seq;
 	/* Ignore the request if a previous daemon process has already started this join. */
 	if (node->phase != NODE_IDLE || incarnation != node->incarnation)
 		return;
@@ -171,10 +163,7 @@ static void on_leave_request(struct vcs_bridge *bridge, uint64_t seq, enum vcs_u
 	    (node->phase == NODE_ENDED && node->generation &&
 	     how == VCS_UB_HOW_CLEAN))
 		return;
-	/*
-	 * In a forced leave, do not notify the peers. They notice when the daemon leaves the CPG
-	 * group.
-	 */
+	/* In a forced leave, the peers notice only that the daemon leaves the CPG group. */
 	if (node->phase == NODE_ACTIVE)
 		node_log(node,
 			 "forced leave: leaving the cluster without notifying the other nodes");
@@ -183,20 +172,20 @@ static void on_leave_request(struct vcs_bridge *bridge, uint64_t seq, enum vcs_u
 	node_handle_bridge_result(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
-static void on_submit_request(struct vcs_bridge *bridge, uint64_t seq,
-			      uint64_t generation, const void *data, size_t len, void *arg)
+static void on_submit_request(struct vcs_bridge *, uint64_t seq, uint64_t generation,
+			      const void *data, size_t len, void *arg)
 {
 	struct node *node = arg;
-	struct node_submit *submit;
 
-	(void)bridge;
 	if (node->phase != NODE_ACTIVE || generation < node->generation)
 		return;
 	if (node->nr_submits == NODE_SUBMITS_MAX) {
 		node_schedule_bridge_reconnect(node, "too many pending submit requests");
 		return;
 	}
-	submit = node_get_submit_request(node, node->nr_submits++);
+
+	struct node_submit *submit = node_get_submit_request(node, node->nr_submits++);
+
 	submit->seq = seq;
 	submit->generation = generation;
 	submit->len = (u32)len;

@@ -31,29 +31,28 @@ struct node;
 /* Services that the daemon provides to the node. */
 struct node_env {
 	/* Send a packet to @dst. Delivery is not guaranteed. */
-	void (*send)(void *arg, const struct node *node, cman_set dst, const u8 *data, size_t len);
-	u64 (*now_ms)(void *arg);
-	u64 (*random)(void *arg);
+	void (*send)(const struct node *node, cman_set dst, const u8 *data, size_t len);
+	uint64_t (*now_ms)(void);
+	u64 (*random)(void);
 	/* Read corosync's configuration. Returns false if corosync is not available yet. */
-	bool (*conf)(void *arg, struct corosync_conf *conf);
-	/* Get a node's corosync address. @addr is unchanged if there is none. */
-	void (*address)(void *arg, u32 nodeid, struct sockaddr_storage *addr);
+	bool (*conf)(const struct node *node, struct corosync_conf *conf);
+	/* Get a node's address on corosync's first link. @addr is unchanged if there is none. */
+	void (*address)(u32 nodeid, struct sockaddr_storage *addr);
 	/* Read the nodelist file. Returns its length or a negative errno. */
-	int (*load)(void *arg, u8 *data, size_t max);
+	int (*load)(const struct node *node, u8 *data, size_t max);
 	/*
 	 * save() starts writing the nodelist file in the background. saved() returns the result of
 	 * that write: 0, a negative errno, or -EINPROGRESS.
 	 */
-	void (*save)(void *arg, const u8 *data, size_t len);
-	int (*saved)(void *arg);
+	void (*save)(const struct node *node, const u8 *data, size_t len);
+	int (*saved)(const struct node *node);
 	const char *file;	/* path of the nodelist file, for log messages */
-	void (*log)(void *arg, const char *text);
+	void (*log)(const struct node *node, const char *text);
 	/* Called after vcs_bridge_claim() succeeds. Must discard all packets sent before then. */
-	void (*claimed)(void *arg);
-	void *arg;
+	void (*claimed)(const struct node *node);
 };
 
-enum node_phase {
+enum node_phase : u8 {
 	NODE_UNCLAIMED,
 	/* The daemon owns the bridge, but has not started the protocol yet. */
 	NODE_IDLE,
@@ -192,7 +191,7 @@ void node_init(struct node *node, const struct node_env *env);
 void node_tick(struct node *node, u32 late_ms);
 /* Process a raw CPG message. */
 void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t len);
-/* Handle the kernel's requests. Call when the bridge's descriptor is readable. */
+/* Handle the kernel's requests, if there are any. */
 void node_dispatch_kernel_requests(struct node *node);
 /* Notify the protocol that corosync cannot reach @nodes. */
 void node_report_peers_lost(struct node *node, cman_set nodes);
@@ -202,7 +201,6 @@ void node_report_peers_lost(struct node *node, cman_set nodes);
  * call is needed, or -1 if there is nothing to do until the next event.
  */
 int node_flush_messages(struct node *node);
-/* Notify the node that corosync has reloaded its configuration. */
 void node_on_conf_reload(struct node *node);
 void node_set_corosync_quorate(struct node *node, bool quorate);
 bool node_is_active(const struct node *node);

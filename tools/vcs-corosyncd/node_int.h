@@ -17,7 +17,7 @@ static inline struct node_submit *node_get_submit_request(struct node *node, u32
 }
 
 /* bridge.c */
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 void node_log(struct node *node, const char *fmt, ...);
 /*
  * Log that the operation @what has failed, and mark the bridge as unclaimed, so that the next
@@ -39,7 +39,7 @@ void node_run_actions(struct node *node);
 
 /* checkpoint.c */
 void node_init_state_machine(struct node *node, const struct cman_config *config);
-bool node_store_checkpoint(struct node *node, u64 position);
+[[nodiscard]] bool node_store_checkpoint(struct node *node, u64 position);
 void node_take_bridge_ownership(struct node *node);
 void node_resume_cluster(struct node *node);
 
@@ -48,7 +48,7 @@ void node_on_loopback(struct node *node);
 int node_process_event(struct node *node, struct cman_event *event);
 
 /* nodelist.c */
-bool node_load_nodelist(struct node *node, struct cman_config *config);
+[[nodiscard]] bool node_load_nodelist(struct node *node, struct cman_config *config);
 void node_save_nodelist_async(struct node *node);
 /* Handle any nodelist mismatch that a packet shows. Returns false if the packet must be dropped. */
 bool node_handle_nodelist_mismatch(struct node *node, u32 nodeid, const struct frame *frame,

@@ -23,15 +23,17 @@
 
 #define WAIT_FOR_SAME_CONF \
 	"to load the same corosync.conf; if it already has, check its free disk space"
+#define REJOIN_LATER \
+	"run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster"
 
 /* Log a nodelist status message, unless it is identical to the previous status message. */
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 static void log_nodelist_status(struct node *node, const char *fmt, ...)
 {
 	char text[sizeof(node->last_status)];
 	va_list args;
 
-	va_start(args, fmt);
+	va_start(args);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
 	if (!strcmp(text, node->last_status))
@@ -61,7 +63,7 @@ static bool fail_join_on_file_error(struct node *node, int err, const char *what
 bool node_load_nodelist(struct node *node, struct cman_config *config)
 {
 	u8 file[NODELIST_FILE_MAX];
-	int len = node->env.load(node->env.arg, file, sizeof(file));
+	int len = node->env.load(node, file, sizeof(file));
 
 	if (len == -ENOENT) {
 		node_init_state_machine(node, config);
@@ -118,7 +120,7 @@ void node_save_nodelist_async(struct node *node)
 	if (node->phase != NODE_ACTIVE)
 		return;
 	if (save->in_progress) {
-		err = node->env.saved(node->env.arg);
+		err = node->env.saved(node);
 		if (err == -EINPROGRESS)
 			return;
 		complete_nodelist_save(node, err);
@@ -128,7 +130,7 @@ void node_save_nodelist_async(struct node *node)
 		return;
 	save->in_progress = true;
 	save->digest = sm->config.nodelist_digest;
-	node->env.save(node->env.arg, file, nodelist_encode(&sm->config, file));
+	node->env.save(node, file, nodelist_encode(&sm->config, file));
 }
 
 static cman_set nodeid_bit(const struct node *node, u32 nodeid)
@@ -136,14 +138,6 @@ static cman_set nodeid_bit(const struct node *node, u32 nodeid)
 	u32 index = cman_node_index(&node->sm.config.nodes, nodeid);
 
 	return index == CMAN_NO_INDEX ? 0 : cman_bit(index);
-}
-
-static void set_peer_quorate(struct node *node, u32 nodeid, bool quorate)
-{
-	if (quorate)
-		node->sync.quorate |= nodeid_bit(node, nodeid);
-	else
-		node->sync.quorate &= ~nodeid_bit(node, nodeid);
 }
 
 /*
@@ -161,8 +155,7 @@ static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_
 	    !nodelist_lacks_corosync_nodes(nodes, &node->sync.conf))
 		return true;
 	log_nodelist_status(node, "the nodelist of node %u lacks nodes from corosync.conf: %s",
-			    nodeid,
-			    "run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster");
+			    nodeid, REJOIN_LATER);
 	return false;
 }
 
@@ -202,7 +195,7 @@ static void send_nodelist(struct node *node)
 
 	cman_nodelist_encode(&w, &node->sm.config.nodes);
 	msg.value_len = w.len;
-	node->env.send(node->env.arg, node, 0, buf, cman_msg_encode(&msg, buf, sizeof(buf)));
+	node->env.send(node, 0, buf, cman_msg_encode(&msg, buf, sizeof(buf)));
 }
 
 /*
@@ -232,7 +225,7 @@ static bool offer_nodelist_to_new_node(struct node *node, u32 nodeid)
 /* Fail the local join if a nodelist mismatch with a quorate peer has lasted for REFUSE_MS. */
 static void fail_join_if_mismatch_persists(struct node *node, u32 nodeid)
 {
-	u64 now = node->env.now_ms(node->env.arg);
+	u64 now = node->env.now_ms();
 	char reason[VCS_REASON_MAX + 1];
 
 	if (!node->sync.refuse_ms)
@@ -278,8 +271,10 @@ bool node_handle_nodelist_mismatch(struct node *node, u32 nodeid, const struct f
 	if ((!is_new && (is_nodelist || compatible)) || (is_nodelist && member) ||
 	    cman_msg_decode(&msg, frame->data, frame->len))
 		return true;
-	if (msg.type == CMAN_MSG_HELLO)
-		set_peer_quorate(node, nodeid, msg.flags & CMAN_HELLO_QUORATE);
+	if (msg.type == CMAN_MSG_HELLO && (msg.flags & CMAN_HELLO_QUORATE))
+		node->sync.quorate |= nodeid_bit(node, nodeid);
+	else if (msg.type == CMAN_MSG_HELLO)
+		node->sync.quorate &= ~nodeid_bit(node, nodeid);
 	if (compatible && !is_nodelist)
 		return true;
 	if (is_nodelist)
@@ -293,7 +288,7 @@ bool node_handle_nodelist_mismatch(struct node *node, u32 nodeid, const struct f
 	else if (!member && is_new && msg.stored && !msg.version)
 		log_nodelist_status(node,
 				    "other nodes have stored a nodelist that differs from corosync.conf: %s",
-				    "run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster");
+				    REJOIN_LATER);
 	return true;
 }
 
@@ -327,13 +322,13 @@ static void send_conf_digest(struct node *node)
 	u8 buf[9] = { FRAME_TARGET };
 
 	put_unaligned_le64(conf_digest(&node->sync.conf), buf + 1);
-	node->env.send(node->env.arg, node, node->sm.all, buf, sizeof(buf));
+	node->env.send(node, node->sm.all, buf, sizeof(buf));
 }
 
 void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame *frame)
 {
 	u32 index = cman_node_index(&node->sm.config.nodes, nodeid);
-	u64 now = node->env.now_ms(node->env.arg), digest;
+	u64 now = node->env.now_ms(), digest;
 	struct nodelist_sync *list = &node->sync;
 
 	if (frame->len != 9)
@@ -481,7 +476,6 @@ static bool nodelist_needs_change(struct node *node)
 
 static void change_nodelist_if_ready(struct node *node)
 {
-	const char *conf_wait = WAIT_FOR_SAME_CONF;
 	const struct cman_sm *sm = &node->sm;
 
 	if (!sm->quorate.is_quorate)
@@ -492,7 +486,8 @@ static void change_nodelist_if_ready(struct node *node)
 					 "to store the nodelist");
 	else if (!node->save.done)
 		log_if_change_is_blocked(node, cman_self_bit(sm), "to store the nodelist");
-	else if (!log_if_change_is_blocked(node, members_with_different_conf(node), conf_wait))
+	else if (!log_if_change_is_blocked(node, members_with_different_conf(node),
+					   WAIT_FOR_SAME_CONF))
 		propose_next_nodelist(node);
 }
 
@@ -505,7 +500,7 @@ void node_sync_nodelist(struct node *node)
 	if (node->phase != NODE_ACTIVE)
 		return;
 	if (!list->known) {
-		list->known = node->env.conf(node->env.arg, &list->conf);
+		list->known = node->env.conf(node, &list->conf);
 		list->next_ms = now + PERIOD_MS;
 	}
 	if (!list->known || node->sm.role != CMAN_ROLE_MEMBER || node->closing ||

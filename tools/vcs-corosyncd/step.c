@@ -45,7 +45,7 @@ static bool node_may_be_isolated(const struct node *node, u64 now)
  */
 void node_on_loopback(struct node *node)
 {
-	u64 now = node->env.now_ms(node->env.arg);
+	u64 now = node->env.now_ms();
 
 	if (loopback_timed_out(node, now))
 		node->may_fence_ms = max_t(u64, node->may_fence_ms, now + HEARTBEAT_MS);
@@ -60,8 +60,8 @@ static int run_protocol_step(struct node *node, struct cman_event *event)
 {
 	struct cman_checkpoint_mark mark;
 
-	event->now_ms = node->env.now_ms(node->env.arg);
-	event->random = node->env.random(node->env.arg);
+	event->now_ms = node->env.now_ms();
+	event->random = node->env.random();
 	event->busy = node->suspended;
 	event->link_unstable = node_may_be_isolated(node, event->now_ms);
 	cman_checkpoint_summarize_state(&node->sm, &mark);
@@ -87,7 +87,7 @@ static void resume_cluster_if_ready(struct node *node)
 		return;
 	if ((node->corosync_quorate && cman_checkpoint_self_is_quorate(&node->sm)) ||
 	    cman_checkpoint_view_is_outdated(&node->sm) ||
-	    node->env.now_ms(node->env.arg) >= node->suspended_until_ms)
+	    node->env.now_ms() >= node->suspended_until_ms)
 		node_resume_cluster(node);
 }
 

@@ -127,20 +127,21 @@ static void cpg_membership_change_identifies_lost_nodes(void **state)
 {
 	struct corosync_conf conf = make_three_node_conf();
 	const u32 all[] = { 3, 7, 9 }, two[] = { 7, 9, 77 };
-	struct ring_departure departure = { .nodeid = 3, .reason = RING_NODE_DOWN };
+	const struct cpg_address three[] = { { .nodeid = 3 }, { .nodeid = 7 }, { .nodeid = 9 } };
+	struct cpg_address departure = { .nodeid = 3, .reason = CPG_REASON_NODEDOWN };
 
 	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
 	assert_int_equal(nodes_outside_ring(&config, all, 3), 0);
 	assert_int_equal(nodes_outside_ring(&config, two, 3), 1);
 	assert_int_equal(nodes_outside_ring(&config, NULL, 0), 5);
-	assert_int_equal(nodes_lost_from_cpg(&config, two, 3, &departure, 1), 1);
+	assert_int_equal(nodes_lost_from_cpg(&config, three + 1, 2, &departure, 1), 1);
 	/* Only the daemon has died: the incarnation may continue with a new daemon. */
-	departure.reason = RING_PROC_DOWN;
-	assert_int_equal(nodes_lost_from_cpg(&config, two, 3, &departure, 1), 0);
-	departure.reason = RING_LEFT;
-	assert_int_equal(nodes_lost_from_cpg(&config, two, 3, &departure, 1), 1);
+	departure.reason = CPG_REASON_PROCDOWN;
+	assert_int_equal(nodes_lost_from_cpg(&config, three + 1, 2, &departure, 1), 0);
+	departure.reason = CPG_REASON_LEAVE;
+	assert_int_equal(nodes_lost_from_cpg(&config, three + 1, 2, &departure, 1), 1);
 	/* The node is not lost while the CPG group has another daemon process of that node. */
-	assert_int_equal(nodes_lost_from_cpg(&config, all, 3, &departure, 1), 0);
+	assert_int_equal(nodes_lost_from_cpg(&config, three, 3, &departure, 1), 0);
 	departure.nodeid = 7;
 	assert_int_equal(nodes_lost_from_cpg(&config, NULL, 0, &departure, 1), 0);
 	departure.nodeid = 77;

@@ -10,19 +10,7 @@
 
 #define STALL_BEATS	10
 
-static struct corosync connection;
 static const char *option, *iterated;
-
-cs_error_t cpg_context_get(cpg_handle_t handle, void **context)
-{
-	*context = &connection;
-	return CS_OK;
-}
-
-cs_error_t quorum_context_get(quorum_handle_t handle, const void **context)
-{
-	return cpg_context_get(handle, (void **)context);
-}
 
 /* The fake cmap contains one nodelist entry and the key @option. Every key has the value 2. */
 cs_error_t cmap_get(cmap_handle_t handle, const char *key, void *value, size_t *len,
@@ -53,7 +41,8 @@ static bool corosync_option_is_accepted(struct corosync_conf *conf, const char *
 	char reason[CONFIG_ERROR_MAX];
 
 	option = key;
-	assert_true(corosync_read_conf(&(struct corosync){ .cmap_connected = true }, conf));
+	cs.cmap = 1;
+	assert_true(corosync_read_conf(NULL, conf));
 	return conf_check(conf, reason);
 }
 
@@ -82,20 +71,20 @@ static void options_that_lower_quorum_are_refused(void **state)
 static bool message_reaches_state_machine(u32 sender, cman_set dst, u32 grace)
 {
 	const struct frame frame = {
-		.dst = dst, .digest = cman_initial_nodelist_digest(&connection.node->sm) + grace,
+		.dst = dst, .digest = cman_initial_nodelist_digest(&cs.node->sm) + grace,
 		.incarnation = 1,
 	};
 	u8 data[FRAME_HEADER_LEN + 1] = { [FRAME_HEADER_LEN] = CMAN_MSG_ACCEPTED };
 	u64 before = world.random;
 
 	frame_encode_header(&frame, data);
-	on_cpg_deliver(0, NULL, sender, connection.pid, data, sizeof(data));
+	on_cpg_deliver(0, NULL, sender, cs.pid, data, sizeof(data));
 	return world.random != before;
 }
 
 static void loop_back_own_message(void)
 {
-	connection.loopback.sent++;
+	cs.loopback.sent++;
 	assert_false(message_reaches_state_machine(1, 0x7, WORLD_GRACE_MS));
 }
 
@@ -113,7 +102,7 @@ static void messages_for_other_nodes_are_dropped(void **state)
  */
 static void messages_queued_before_bridge_claim_are_dropped(void **state)
 {
-	corosync_on_bridge_claimed(&connection);
+	corosync_on_bridge_claimed();
 	assert_false(message_reaches_state_machine(2, 0x1, WORLD_GRACE_MS));
 	loop_back_own_message();
 	assert_true(message_reaches_state_machine(2, 0x1, WORLD_GRACE_MS));
@@ -125,25 +114,23 @@ static void corosync_stall_or_disconnect_clears_quorum(void **state)
 	assert_false(sim_kernel(0)->quorate);
 	on_quorum_change(0, true, 0, 0, NULL);
 	for (u32 i = 0; i < STALL_BEATS; i++)
-		report_peers_lost_if_stalled(&connection);
-	assert_false(sim_kernel(0)->quorate || connection.node->corosync_quorate);
+		report_peers_lost_if_stalled();
+	assert_false(sim_kernel(0)->quorate || cs.node->corosync_quorate);
 	on_quorum_change(0, true, 0, 0, NULL);
-	assert_false(connection.node->corosync_quorate);
+	assert_false(cs.node->corosync_quorate);
 	loop_back_own_message();
-	assert_true(connection.node->corosync_quorate);
-	corosync_disconnect(&connection);
-	assert_false(connection.node->corosync_quorate);
+	assert_true(cs.node->corosync_quorate);
+	disconnect_all();
+	assert_false(cs.node->corosync_quorate);
 }
-
-static void discard_log(const char *text) { }
 
 static int setup(void **state)
 {
 	world_form_cluster(3, false);
-	corosync_init(&connection, world.nodes[0], "alpha", discard_log);
-	connection.nodeid = 1;
-	connection.joined = true;
-	loopback_init(&connection.loopback, STALL_BEATS);
+	corosync_init(NULL, world.nodes[0], "alpha");
+	cs.nodeid = 1;
+	cs.joined = true;
+	loopback_init(&cs.loopback, STALL_BEATS);
 	loop_back_own_message();
 	return 0;
 }

@@ -314,10 +314,9 @@ int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len)
 
 /* The callbacks of struct node_env, which replace corosync, the clock and the disk */
 
-static void fake_send_packet(void *arg, const struct node *node, u64 dst, const u8 *data,
-			     size_t len)
+static void fake_send_packet(const struct node *node, u64 dst, const u8 *data, size_t len)
 {
-	struct vcs_bridge *kernel = arg;
+	struct vcs_bridge *kernel = node->bridge;
 	struct frame frame = {
 		.dst = dst,
 		.digest = frame_digest(&node->sm.config, node->grace_ms),
@@ -334,12 +333,12 @@ static void fake_send_packet(void *arg, const struct node *node, u64 dst, const 
 	memcpy(packet->data + FRAME_HEADER_LEN, data, len);
 }
 
-static u64 fake_now_ms(void *arg)
+static uint64_t fake_now_ms(void)
 {
 	return world.now;
 }
 
-static u64 fake_random(void *arg)
+static u64 fake_random(void)
 {
 	return ++world.random * 0x9e3779b97f4a7c15ULL;
 }
@@ -349,25 +348,25 @@ static struct world_host *host_of_kernel(const struct vcs_bridge *kernel)
 	return &world.hosts[kernel_node_index(kernel)];
 }
 
-static int fake_load_nodelist_file(void *arg, u8 *data, size_t max)
+static int fake_load_nodelist_file(const struct node *node, u8 *data, size_t max)
 {
-	const struct world_host *host = host_of_kernel(arg);
+	const struct world_host *host = host_of_kernel(node->bridge);
 
 	memcpy(data, host->file, max);
 	return host->len ? (int)host->len : host->disk_err ?: -ENOENT;
 }
 
-static void fake_start_nodelist_save(void *arg, const u8 *data, size_t len)
+static void fake_start_nodelist_save(const struct node *node, const u8 *data, size_t len)
 {
-	struct world_host *host = host_of_kernel(arg);
+	struct world_host *host = host_of_kernel(node->bridge);
 
 	memcpy(host->next, data, len);
 	host->next_len = len;
 }
 
-static int fake_finish_nodelist_save(void *arg)
+static int fake_finish_nodelist_save(const struct node *node)
 {
-	struct world_host *host = host_of_kernel(arg);
+	struct world_host *host = host_of_kernel(node->bridge);
 
 	if (host->disk_err)
 		return host->disk_err;
@@ -376,9 +375,9 @@ static int fake_finish_nodelist_save(void *arg)
 	return 0;
 }
 
-static bool fake_read_corosync_conf(void *arg, struct corosync_conf *conf)
+static bool fake_read_corosync_conf(const struct node *node, struct corosync_conf *conf)
 {
-	const struct vcs_bridge *kernel = arg;
+	const struct vcs_bridge *kernel = node->bridge;
 	const struct world_host *host = host_of_kernel(kernel);
 	u32 n;
 
@@ -392,7 +391,7 @@ static bool fake_read_corosync_conf(void *arg, struct corosync_conf *conf)
 	return true;
 }
 
-static void fake_get_node_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
+static void fake_get_node_address(u32 nodeid, struct sockaddr_storage *addr)
 {
 	struct sockaddr_in *in = (struct sockaddr_in *)addr;
 
@@ -400,9 +399,9 @@ static void fake_get_node_address(void *arg, u32 nodeid, struct sockaddr_storage
 	in->sin_addr.s_addr = nodeid;
 }
 
-static void append_to_host_log(void *arg, const char *text)
+static void append_to_host_log(const struct node *node, const char *text)
 {
-	const struct vcs_bridge *kernel = arg;
+	const struct vcs_bridge *kernel = node->bridge;
 	struct world_host *host = host_of_kernel(kernel);
 	size_t used = strlen(host->log);
 
@@ -413,9 +412,9 @@ static void append_to_host_log(void *arg, const char *text)
 		fprintf(stderr, "time %llu, node %u: %s\n", world.now, kernel->nodeid, text);
 }
 
-static void count_bridge_claim(void *arg)
+static void count_bridge_claim(const struct node *node)
 {
-	const struct vcs_bridge *kernel = arg;
+	const struct vcs_bridge *kernel = node->bridge;
 
 	world.claimed[kernel_node_index(kernel)]++;
 }
@@ -494,7 +493,6 @@ void world_start_daemon(u32 n)
 		.file = "the file",
 		.log = append_to_host_log,
 		.claimed = count_bridge_claim,
-		.arg = kernel,
 	};
 
 	world_kill_daemon(n);
