@@ -3,20 +3,16 @@
  * Admission of lockspaces and their disks. It runs while the filesystem is being mounted, so it
  * uses only the block device, and it keeps no state.
  */
-#include <errno.h>
-#include <limits.h>
 #include <poll.h>
-#include <stdio.h>
 #include <string.h>
-#include <syslog.h>
-#include <unistd.h>
-#include "lib/sys/clock.h"
-#include "lib/sys/file.h"
+#include "lib/cluster/patch_level.h"
 #include "lib/disk/fs_claim.h"
 #include "lib/disk/fs_location.h"
 #include "lib/disk/gfs2_disk.h"
-#include "lib/cluster/patch_level.h"
 #include "lib/disk/reserved_disks.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/file.h"
+#include "lib/sys/strbuf.h"
 #include "admit.h"
 #include "kmsg.h"
 #include "loss.h"
@@ -34,14 +30,12 @@ static bool may_exist(const char *path)
 /* Sets @device to 0 if the lockspace does not belong to GFS2. */
 static int find_gfs2_device(const char *cluster, const char *name, dev_t *device)
 {
-	char path[PATH_MAX];
+	autofree char *path = format(GFS2_FILE, cluster, name, "id");
 
 	*device = 0;
-	snprintf(path, sizeof(path), GFS2_FILE, cluster, name, "id");
 	if (!may_exist(path) || file_read_devno(device, path))
 		return 0;
-	log_kmsg(LOG_ERR, "%s: cannot mount: cannot read %s", name, path);
-	return -EIO;
+	return refuse_mount(EIO, name, "cannot read %s", path);
 }
 
 /* safety.rst, D5 */
@@ -49,15 +43,14 @@ static int check_module(const char *name, const char *module)
 {
 	if (loaded_module_has_fixes(module))
 		return 0;
-	log_kmsg(LOG_ERR,
-		 "%s: cannot mount: the loaded %s module lacks fixes and can lose data; %s",
-		 name, module, FIXED_MODULES_REMEDY);
-	return -EPERM;
+	return refuse_mount(EPERM, name,
+			    "the loaded %s module lacks fixes and can lose data; %s",
+			    module, FIXED_MODULES_REMEDY);
 }
 
 static int wait_until_member(const char *cluster, const char *name, dev_t device)
 {
-	char state[16], generation[24];
+	char state[16];
 	dev_t current;
 
 	for (bool logged = false;; logged = true) {
@@ -67,8 +60,7 @@ static int wait_until_member(const char *cluster, const char *name, dev_t device
 			break;
 		if (!strcmp(state, "member") ||
 		    (!strcmp(state, "suspended") &&
-		     file_read_line(generation, sizeof(generation), "/sys/cluster/%s/generation",
-				    cluster) && strcmp(generation, "0")))
+		     file_read_number(0, "/sys/cluster/%s/generation", cluster)))
 			return 0;
 		if (!logged)
 			log_kmsg(LOG_WARNING,
@@ -79,25 +71,23 @@ static int wait_until_member(const char *cluster, const char *name, dev_t device
 		if (find_gfs2_device(cluster, name, &current) || current != device)
 			return -EINTR;
 	}
-	log_kmsg(LOG_ERR,
-		 "%s: cannot mount: this node is not a member of the cluster \"%s\"; run \"vcsctl cluster up %s\"",
-		 name, cluster, cluster);
-	return -ENOTCONN;
+	return refuse_mount(ENOTCONN, name,
+			    "this node is not a member of the cluster \"%s\"; run \"vcsctl cluster up %s\"",
+			    cluster, cluster);
 }
 
 /* Lockspaces recover after storage fencing, so that must cover what they protect. */
 static int check_storage_fencing(const char *cluster, const char *name, dev_t device)
 {
-	char reason[DISK_REASON_MAX], first_disk[PATH_MAX];
+	autofree char *first_disk = format("/sys/cluster/%s/disks/0", cluster);
+	char reason[DISK_REASON_MAX];
 
 	if (device) {
 		if (device_uses_only_cluster_disks(cluster, device, reason))
 			return 0;
-		log_kmsg(LOG_ERR, "%s: cannot mount: %s", name, reason);
-		return -EPERM;
+		return refuse_mount(EPERM, name, "%s", reason);
 	}
 	/* The kernel does not show who uses a lockspace, so lvmlockd is known by its names. */
-	snprintf(first_disk, sizeof(first_disk), "/sys/cluster/%s/disks/0", cluster);
 	if (!strncmp(name, "lvm_", 4) || !may_exist(first_disk))
 		return 0;
 	log_kmsg(LOG_ERR,
@@ -119,10 +109,9 @@ static int wait_until_unclaimed(const char *cluster, const char *name)
 		poll(NULL, 0, RETRY_MS);
 	if (!nodeid)
 		return 0;
-	log_kmsg(LOG_ERR,
-		 "%s: cannot mount: node %u has exclusive use of it, as for fsck.gfs2 or lock_nolock; mount again when that has ended",
-		 name, nodeid);
-	return -EPERM;
+	return refuse_mount(EPERM, name,
+			    "node %u has exclusive use of it, as for fsck.gfs2 or lock_nolock; mount again when that has ended",
+			    nodeid);
 }
 
 /* One sound connection shows that the fault is not at this node. */
@@ -154,10 +143,8 @@ static int check_packet_loss(const char *cluster, const char *name)
 	    !all_connections_are_lossy(cluster, &members, true) ||
 	    !all_connections_are_lossy(cluster, &members, false))
 		return 0;
-	log_kmsg(LOG_ERR,
-		 "%s: cannot mount: heavy packet loss to the other nodes; check this node's cables, switch ports and network cards",
-		 name);
-	return -EPERM;
+	return refuse_mount(EPERM, name,
+			    "heavy packet loss to the other nodes; check this node's cables, switch ports and network cards");
 }
 
 int admit_lockspace(const char *cluster, const char *name)
@@ -176,12 +163,12 @@ int admit_lockspace(const char *cluster, const char *name)
 
 int admit_confirmed_disk(const char *cluster, const char *name)
 {
-	char path[PATH_MAX], spectator[64];
+	autofree char *path = format(GFS2_FILE, cluster, name, "status");
+	char spectator[64];
 	dev_t device;
 
 	if (find_gfs2_device(cluster, name, &device) || !device)
 		return -EIO;
-	snprintf(path, sizeof(path), GFS2_FILE, cluster, name, "status");
 	if (file_read_value(spectator, sizeof(spectator), path, "Spectator:") &&
 	    strchr(spectator, '1'))
 		return 0;
@@ -207,8 +194,7 @@ int admit_unconfirmed_disk(const char *cluster, const char *name)
 	if (!cause)
 		return admit_confirmed_disk(cluster, name);
 	disk_find_path(path, device);
-	log_kmsg(LOG_ERR,
-		 "%s: cannot mount: %s may be a copy: %s; mount the original, or run \"vcsctl fs moved %s\"",
-		 name, path, cause, path);
-	return -EMEDIUMTYPE;
+	return refuse_mount(EMEDIUMTYPE, name,
+			    "%s may be a copy: %s; mount the original, or run \"vcsctl fs moved %s\"",
+			    path, cause, path);
 }

@@ -6,17 +6,13 @@
  */
 #include <poll.h>
 #include <signal.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
-#include <syslog.h>
-#include <unistd.h>
+#include "lib/disk/heartbeat.h"
+#include "lib/sys/array.h"
 #include "lib/sys/clock.h"
 #include "lib/sys/daemon.h"
-#include "lib/disk/heartbeat.h"
 #include "lib/sys/file.h"
-#include "lib/sys/log.h"
 #include "heartbeat.h"
 #include "nodelist_check.h"
 
@@ -88,7 +84,7 @@ static void writer_start(const char *cluster, uint32_t nodeid, const struct file
 	struct writer *unused = NULL;
 	pid_t parent = getpid();
 
-	for (struct writer *writer = writers; writer < writers + FILESYSTEMS_MAX; writer++) {
+	for_each_of(writer, writers) {
 		if (writer->pid && writer->device == fs->device)
 			return;
 		if (!writer->pid)
@@ -108,10 +104,10 @@ static void stop_writers_except(const struct filesystems *needed)
 
 	/* This also reaps the writers from before a reload. */
 	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
-		for (struct writer *writer = writers; writer < writers + FILESYSTEMS_MAX; writer++)
+		for_each_of(writer, writers)
 			if (writer->pid == pid)
 				writer->pid = 0;
-	for (struct writer *writer = writers; writer < writers + FILESYSTEMS_MAX; writer++) {
+	for_each_of(writer, writers) {
 		bool is_needed = false;
 
 		filesystems_for_each(fs, needed)
@@ -130,10 +126,7 @@ void heartbeat_stop_all(void)
 
 static unsigned long read_cluster_attr(const char *cluster, const char *attribute)
 {
-	char text[24];
-
-	file_read_line(text, sizeof(text), "/sys/cluster/%s/%s", cluster, attribute);
-	return strtoul(text, NULL, 10);
+	return file_read_number(0, "/sys/cluster/%s/%s", cluster, attribute);
 }
 
 /*

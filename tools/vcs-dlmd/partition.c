@@ -2,22 +2,12 @@
 /* Greedy choice of the nodes to evict so that all remaining nodes are connected. */
 #include "partition.h"
 
-static int count_nodes(uint64_t set)
-{
-	int nr = 0;
-
-	for (; set; set &= set - 1)
-		nr++;
-	return nr;
-}
-
 /* Return the peers to which @node has a bad link in either direction. */
 static uint64_t peers_with_bad_link(const uint64_t *links, size_t nr, size_t node)
 {
 	uint64_t peers = links[node];
-	size_t i;
 
-	for (i = 0; i < nr; i++)
+	for (size_t i = 0; i < nr; i++)
 		if (links[i] & BIT(node))
 			peers |= BIT(i);
 	return peers & ~BIT(node);
@@ -39,7 +29,7 @@ static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t 
 
 	if (!peers)
 		return 0;
-	return count_nodes(peers_with_bad_link(broken, nr, node) & ~victims) +
+	return __builtin_popcountll(peers_with_bad_link(broken, nr, node) & ~victims) +
 	       (peers & ~candidates ? GROUP_NODES_MAX : 0);
 }
 

@@ -9,7 +9,7 @@
 
 #define BIT(n)		(1ull << (n))
 #define GROUP_NODES_MAX	VCS_GROUP_MEMBERS_MAX
-_Static_assert(GROUP_NODES_MAX == 64, "a set of members must fit in a uint64_t");
+static_assert(GROUP_NODES_MAX == 64, "a set of members must fit in a uint64_t");
 
 /*
  * Return the nodes to evict, as a bitmap of node indexes. @broken[i] holds the peers that node i

@@ -4,9 +4,9 @@
  * loses many packets. The kernel's counters cannot tell heavy loss from slight loss under heavy
  * traffic, so they only trigger a measurement.
  */
-#include <string.h>
 #include <sys/param.h>
 #include <syslog.h>
+#include "lib/sys/array.h"
 #include "lib/sys/clock.h"
 #include "lib/cluster/dlm_state.h"
 #include "lib/sys/log.h"
@@ -69,17 +69,21 @@ static void sample_link(const struct dlm_link *link, void *)
 	peer->has_lasting_link |= link->state_ms > link->idle_ms;
 }
 
+static bool any_peer_is_in_doubt(void)
+{
+	for_each_in(peer, current.peers, current.nr)
+		if (peer->is_idle || !peer->has_sound_link || peer->healed_at)
+			return true;
+	return false;
+}
+
 bool peers_sample(void)
 {
-	bool in_doubt = false;
-
 	previous = current;
 	current.time = now_ms();
 	current.nr = 0;
 	dlm_links_walk(sample_link, NULL);
-	for (struct peer *peer = current.peers; peer < current.peers + current.nr; peer++)
-		in_doubt |= peer->is_idle || !peer->has_sound_link || peer->healed_at;
-	return in_doubt;
+	return any_peer_is_in_doubt();
 }
 
 /*
@@ -115,16 +119,13 @@ void peers_diagnose(const char *cluster, const struct members *members, struct r
 {
 	int loss[VCS_NODELIST_MAX_NODES];
 	unsigned int good = 0, bad = 0;
-	bool measure = false;
-
 	/* A probe tells nothing about a node that has failed, and would delay the next sample. */
-	for (struct peer *peer = current.peers; peer < current.peers + current.nr; peer++)
-		measure |= members->is_settled &&
-			   (peer->is_idle || !peer->has_sound_link || peer->healed_at);
+	bool measure = members->is_settled && any_peer_is_in_doubt();
+
 	if (measure)
 		loss_measure(cluster, members, false, loss);
 
-	for (struct peer *peer = current.peers; peer < current.peers + current.nr; peer++) {
+	for_each_in(peer, current.peers, current.nr) {
 		const struct member *node = members_find(members, peer->nodeid);
 
 		/* A sound link that the probes cannot pass is as good as any. */
