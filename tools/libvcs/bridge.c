@@ -15,70 +15,36 @@
 
 #include "bridge.h"
 
-static struct vcsi_request *bridge_alloc_request(struct vcs_bridge *bridge)
+/* Queue a request from the kernel, unless it was sent before the last vcs_bridge_claim(). */
+static void bridge_queue_request(const struct vcs_message *msg, void *arg)
 {
+	struct vcs_bridge *bridge = arg;
+
+	if (!bridge->cookie || vcsi_u64(msg, VCS_UB_A_COOKIE) != bridge->cookie)
+		return;
 	if (bridge->nr_queued == VCSI_REQUESTS_MAX) {
 		bridge->overflow = true;
-		return NULL;
+		return;
 	}
-	return &bridge->requests[(bridge->head + bridge->nr_queued) % VCSI_REQUESTS_MAX];
-}
 
-/* Copy @attr into @request. Returns false if @attr is too long, which indicates a kernel bug. */
-static bool request_copy_data(struct vcsi_request *request, const struct nlattr *attr)
-{
-	request->len = attr ? nla_len(attr) : 0;
+	struct vcsi_request *request =
+		&bridge->requests[(bridge->head + bridge->nr_queued) % VCSI_REQUESTS_MAX];
+	int data = msg->cmd == VCS_UB_CMD_JOIN ? VCS_UB_A_OPTIONS : VCS_UB_A_DATA;
+
+	request->cmd = msg->cmd;
+	request->seq = vcsi_u64(msg, VCS_UB_A_SEQ);
+	request->generation = vcsi_u64(msg, VCS_UB_A_GENERATION);
+	request->incarnation = vcsi_u64(msg, VCS_UB_A_INCARNATION);
+	request->fence_cookie = vcsi_u64(msg, VCS_UB_A_FENCE_COOKIE);
+	request->nodeid = vcsi_u32(msg, VCS_UB_A_NODEID);
+	request->value = vcsi_u32(msg, msg->cmd == VCS_UB_CMD_LEAVE ? VCS_UB_A_HOW :
+								      VCS_UB_A_FENCE_RESULT);
+	vcs_message_data(msg, data, &request->len);
+	/* Only a kernel bug can make the data too long. */
 	if (request->len > sizeof(request->data))
-		return false;
-	if (attr)
-		memcpy(request->data, nla_data(attr), request->len);
-	return true;
-}
-
-static bool request_parse(struct vcsi_request *request, struct nlattr **attrs)
-{
-	request->seq = vcsi_get_u64(attrs[VCS_UB_A_SEQ]);
-	request->incarnation = vcsi_get_u64(attrs[VCS_UB_A_INCARNATION]);
-	switch (request->cmd) {
-	case VCS_UB_CMD_JOIN:
-		return request_copy_data(request, attrs[VCS_UB_A_OPTIONS]);
-	case VCS_UB_CMD_LEAVE:
-		request->value = vcsi_get_u32(attrs[VCS_UB_A_HOW]);
-		return true;
-	case VCS_UB_CMD_SUBMIT:
-		request->generation = vcsi_get_u64(attrs[VCS_UB_A_GENERATION]);
-		return request_copy_data(request, attrs[VCS_UB_A_DATA]);
-	case VCS_UB_CMD_FENCED:
-		request->nodeid = vcsi_get_u32(attrs[VCS_UB_A_NODEID]);
-		request->fence_cookie = vcsi_get_u64(attrs[VCS_UB_A_FENCE_COOKIE]);
-		request->value = vcsi_get_u32(attrs[VCS_UB_A_FENCE_RESULT]);
-		return true;
-	default:
-		return false;
-	}
-}
-
-/* Queue a request from the kernel, unless it was sent before the last vcs_bridge_claim(). */
-static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
-{
-	struct nlattr *attrs[VCS_UB_A_MAX + 1];
-	struct vcs_bridge *bridge = arg;
-	struct vcsi_request *request;
-
-	if (vcsi_parse(nlh, attrs, VCS_UB_A_MAX) || !bridge->cookie ||
-	    vcsi_get_u64(attrs[VCS_UB_A_COOKIE]) != bridge->cookie)
 		return;
-	request = bridge_alloc_request(bridge);
-	if (!request)
-		return;
-	request->cmd = ((struct genlmsghdr *)nlmsg_data(nlh))->cmd;
-	if (request_parse(request, attrs))
-		bridge->nr_queued++;
-}
-
-static bool request_is_stale(const struct vcs_bridge *bridge, const struct vcsi_request *request)
-{
-	return request->cmd == VCS_UB_CMD_SUBMIT && request->generation < bridge->generation;
+	vcsi_get(msg, data, request->data, request->len);
+	bridge->nr_queued++;
 }
 
 static bool bridge_dequeue_request(struct vcs_bridge *bridge)
@@ -87,7 +53,8 @@ static bool bridge_dequeue_request(struct vcs_bridge *bridge)
 		bridge->current = bridge->requests[bridge->head];
 		bridge->head = (bridge->head + 1) % VCSI_REQUESTS_MAX;
 		bridge->nr_queued--;
-		if (!request_is_stale(bridge, &bridge->current))
+		if (bridge->current.cmd != VCS_UB_CMD_SUBMIT ||
+		    bridge->current.generation >= bridge->generation)
 			return true;
 	}
 	return false;
@@ -96,7 +63,9 @@ static bool bridge_dequeue_request(struct vcs_bridge *bridge)
 static void bridge_run_callback(struct vcs_bridge *bridge, struct vcsi_request *request)
 {
 	const struct vcs_bridge_ops *ops = &bridge->ops;
-	struct vcs_bridge_fenced fenced;
+	const struct vcs_bridge_fenced fenced = {
+		request->incarnation, request->fence_cookie, request->nodeid, request->value,
+	};
 
 	switch (request->cmd) {
 	case VCS_UB_CMD_JOIN:
@@ -113,13 +82,8 @@ static void bridge_run_callback(struct vcs_bridge *bridge, struct vcsi_request *
 			    request->data, request->len, bridge->arg);
 		break;
 	case VCS_UB_CMD_FENCED:
-		if (!ops->fenced)
-			break;
-		fenced.incarnation = request->incarnation;
-		fenced.fence_cookie = request->fence_cookie;
-		fenced.nodeid = request->nodeid;
-		fenced.result = request->value;
-		ops->fenced(bridge, request->seq, &fenced, bridge->arg);
+		if (ops->fenced)
+			ops->fenced(bridge, request->seq, &fenced, bridge->arg);
 		break;
 	}
 }
@@ -192,7 +156,7 @@ void vcsi_bridge_begin(struct vcs_bridge *bridge, int cmd)
 		vcsi_put_u64(&bridge->socket, VCS_UB_A_COOKIE, bridge->cookie);
 }
 
-int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg)
+int vcsi_bridge_call(struct vcs_bridge *bridge, vcs_message_fn fn, void *arg)
 {
 	int ret = vcsi_call(&bridge->socket, fn, arg);
 
@@ -200,66 +164,33 @@ int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg)
 	return ret;
 }
 
-static void bridge_clear_owner_state(struct vcs_bridge *bridge)
-{
-	bridge->cookie = 0;
-	bridge->generation = 0;
-	bridge->nr_queued = 0;
-	bridge->overflow = false;
-}
-
-static int bridge_create_epoll(struct vcs_bridge *bridge)
-{
-	struct epoll_event event = { .events = EPOLLIN };
-
-	bridge->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-	bridge->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (bridge->epoll_fd < 0 || bridge->event_fd < 0 ||
-	    epoll_ctl(bridge->epoll_fd, EPOLL_CTL_ADD, bridge->socket.fd,
-		      &event) ||
-	    epoll_ctl(bridge->epoll_fd, EPOLL_CTL_ADD, bridge->event_fd, &event))
-		return vcsi_fail(&bridge->socket, errno,
-				 "cannot poll the socket: %s",
-				 vcsi_strerror(errno));
-	return 0;
-}
-
-static int bridge_set_cluster_and_ops(struct vcs_bridge *bridge, const char *cluster,
-				      const struct vcs_bridge_ops *ops)
-{
-	/* The caller may have been compiled with a smaller or larger struct vcs_bridge_ops. */
-	memcpy(&bridge->ops, ops, ops->size < sizeof(*ops) ? ops->size : sizeof(*ops));
-	if (!bridge->ops.join || !bridge->ops.leave || !bridge->ops.submit)
-		return vcsi_fail(&bridge->socket, EINVAL,
-				 "the join, leave and submit callbacks are required");
-	if (strlen(cluster) > VCS_NAME_MAX)
-		return vcsi_fail(&bridge->socket, EINVAL,
-				 "cluster name is longer than %d bytes",
-				 VCS_NAME_MAX);
-	strcpy(bridge->cluster, cluster);
-	return 0;
-}
-
 static int bridge_init(struct vcs_bridge *bridge, const char *cluster,
 		       const struct vcs_bridge_ops *ops)
 {
-	int ret = vcsi_open(&bridge->socket, &vcsi_bridge_names);
+	struct epoll_event event = { .events = EPOLLIN };
+	struct vcsi_socket *s = &bridge->socket;
 
-	if (!ret)
-		ret = bridge_set_cluster_and_ops(bridge, cluster, ops);
-	if (!ret)
-		ret = vcsi_resolve_family(&bridge->socket, true);
-	if (!ret)
-		ret = bridge_create_epoll(bridge);
+	/* The caller may have been compiled with a smaller or larger struct vcs_bridge_ops. */
+	memcpy(&bridge->ops, ops, ops->size < sizeof(*ops) ? ops->size : sizeof(*ops));
+	if (!bridge->ops.join || !bridge->ops.leave || !bridge->ops.submit)
+		return vcsi_fail(s, EINVAL, "the join, leave and submit callbacks are required");
+	if (strlen(cluster) > VCS_NAME_MAX)
+		return vcsi_fail(s, EINVAL, "cluster name is longer than %d bytes", VCS_NAME_MAX);
+	strcpy(bridge->cluster, cluster);
+
+	int ret = vcsi_connect(s, &vcsi_bridge_names);
+
 	if (ret)
 		return ret;
-	vcsi_grow_rcvbuf(&bridge->socket, true);
-	bridge->socket.notify_fn = bridge_queue_request;
-	bridge->socket.arg = bridge;
-	bridge->requests = calloc(VCSI_REQUESTS_MAX, sizeof(*bridge->requests));
-	bridge->members = calloc(VCS_BRIDGE_NODES_MAX, sizeof(*bridge->members));
-	if (!bridge->requests || !bridge->members)
-		return vcsi_fail(&bridge->socket, ENOMEM, "out of memory");
+	bridge->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	bridge->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (bridge->epoll_fd < 0 || bridge->event_fd < 0 ||
+	    epoll_ctl(bridge->epoll_fd, EPOLL_CTL_ADD, s->fd, &event) ||
+	    epoll_ctl(bridge->epoll_fd, EPOLL_CTL_ADD, bridge->event_fd, &event))
+		return vcsi_fail(s, errno, "cannot poll the socket: %s", vcsi_strerror(errno));
+	vcsi_grow_rcvbuf(s, true);
+	s->notify_fn = bridge_queue_request;
+	s->arg = bridge;
 	return 0;
 }
 
@@ -278,8 +209,7 @@ int vcs_bridge_open(struct vcs_bridge **bridge, const char *cluster,
 	new->event_fd = -1;
 	ret = bridge_init(new, cluster, ops);
 	if (ret) {
-		if (e)
-			*e = new->socket.error;
+		vcsi_export_error(&new->socket, e, ret);
 		vcs_bridge_close(new);
 		return ret;
 	}
@@ -296,8 +226,6 @@ void vcs_bridge_close(struct vcs_bridge *bridge)
 	if (bridge->event_fd >= 0)
 		close(bridge->event_fd);
 	vcsi_close(&bridge->socket);
-	free(bridge->requests);
-	free(bridge->members);
 	free(bridge);
 }
 
@@ -314,114 +242,75 @@ const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge)
 struct claim_ctx {
 	struct vcs_bridge *bridge;
 	struct vcs_bridge_snapshot *snapshot;
-	int err;
+	bool is_valid;
 };
 
-static int snapshot_parse_member(struct vcs_bridge_member *member, struct nlattr *attr)
+static void parse_member(const struct vcs_message *msg, void *arg)
 {
-	struct nlattr *a[VCS_UB_NODE_A_MAX + 1];
+	struct claim_ctx *claim = arg;
+	size_t i = claim->snapshot->view.nr_members++;
 
-	if (nla_parse_nested(a, VCS_UB_NODE_A_MAX, attr, NULL))
-		return -EPROTO;
-	member->incarnation = vcsi_get_u64(a[VCS_UB_NODE_A_INCARNATION]);
-	member->joined_generation = vcsi_get_u64(a[VCS_UB_NODE_A_JOINED_GENERATION]);
-	member->nodeid = vcsi_get_u32(a[VCS_UB_NODE_A_NODEID]);
-	member->votes = vcsi_get_u32(a[VCS_UB_NODE_A_VOTES]);
-	member->prev_fenced = a[VCS_UB_NODE_A_PREV_FENCED];
-	member->addr = vcsi_get_address(a[VCS_UB_NODE_A_ADDRESS]);
-	return 0;
+	if (i < VCS_BRIDGE_NODES_MAX)
+		claim->bridge->members[i] = (struct vcs_bridge_member){
+			.incarnation = vcsi_u64(msg, VCS_UB_NODE_A_INCARNATION),
+			.joined_generation = vcsi_u64(msg, VCS_UB_NODE_A_JOINED_GENERATION),
+			.nodeid = vcsi_u32(msg, VCS_UB_NODE_A_NODEID),
+			.votes = vcsi_u32(msg, VCS_UB_NODE_A_VOTES),
+			.prev_fenced = vcsi_has(msg, VCS_UB_NODE_A_PREV_FENCED),
+			.addr = vcs_message_address(msg, (int)VCS_UB_NODE_A_ADDRESS),
+		};
 }
 
-static int snapshot_parse_members(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
-				  struct vcs_bridge_view *view)
+static bool parse_view(const struct vcs_message *msg, struct claim_ctx *claim)
 {
-	struct nlattr *attr;
-	int rem, err;
+	struct vcs_bridge_view *view = &claim->snapshot->view;
 
-	view->members = bridge->members;
-	nlmsg_for_each_attr(attr, (struct nlmsghdr *)nlh, GENL_HDRLEN, rem) {
-		if (nla_type(attr) != VCS_UB_A_MEMBER)
-			continue;
-		if (view->nr_members == VCS_BRIDGE_NODES_MAX)
-			return -EPROTO;
-		err = snapshot_parse_member(&bridge->members[view->nr_members++], attr);
-		if (err)
-			return err;
-	}
-	return view->nr_members ? 0 : -EPROTO;
+	if (!vcsi_get(msg, VCS_UB_A_UUID, view->uuid, sizeof(view->uuid)))
+		return false;
+	view->generation = vcsi_u64(msg, VCS_UB_A_GENERATION);
+	view->expected_votes = vcsi_u32(msg, VCS_UB_A_EXPECTED_VOTES);
+	view->quorum = vcsi_u32(msg, VCS_UB_A_QUORUM);
+	view->members = claim->bridge->members;
+	claim->snapshot->position = vcsi_u64(msg, VCS_UB_A_POSITION);
+	claim->bridge->generation = view->generation;
+	vcs_message_for_each(msg, (int)VCS_UB_A_MEMBER, parse_member, claim);
+	return view->nr_members && view->nr_members <= VCS_BRIDGE_NODES_MAX;
 }
 
-static int snapshot_parse_view(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
-			       struct nlattr **a, struct vcs_bridge_snapshot *snapshot)
+static void bridge_parse_claim_reply(const struct vcs_message *msg, void *arg)
 {
-	struct vcs_bridge_view *view = &snapshot->view;
-
-	if (!a[VCS_UB_A_UUID])
-		return 0;
-	if (nla_len(a[VCS_UB_A_UUID]) != sizeof(view->uuid))
-		return -EPROTO;
-	memcpy(view->uuid, nla_data(a[VCS_UB_A_UUID]), sizeof(view->uuid));
-	view->generation = vcsi_get_u64(a[VCS_UB_A_GENERATION]);
-	view->expected_votes = vcsi_get_u32(a[VCS_UB_A_EXPECTED_VOTES]);
-	view->quorum = vcsi_get_u32(a[VCS_UB_A_QUORUM]);
-	snapshot->position = vcsi_get_u64(a[VCS_UB_A_POSITION]);
-	return snapshot_parse_members(bridge, nlh, view);
-}
-
-static int parse_saved_daemon_state(struct vcs_bridge *bridge, const struct nlattr *attr,
-				    struct vcs_bridge_snapshot *snapshot)
-{
-	if (!attr)
-		return 0;
-	if (nla_len(attr) > (int)sizeof(bridge->state))
-		return -EPROTO;
-	snapshot->state_len = nla_len(attr);
-	snapshot->state = bridge->state;
-	memcpy(bridge->state, nla_data(attr), snapshot->state_len);
-	return 0;
-}
-
-static void bridge_parse_claim_reply(const struct nlmsghdr *nlh, void *arg)
-{
-	struct nlattr *a[VCS_UB_A_MAX + 1];
 	struct claim_ctx *claim = arg;
 	struct vcs_bridge_snapshot *snapshot = claim->snapshot;
-	const struct nlattr *machine, *prev;
+	struct vcs_bridge *bridge = claim->bridge;
 
-	if (vcsi_parse(nlh, a, VCS_UB_A_MAX))
-		return;
+	bridge->cookie = vcsi_u64(msg, VCS_UB_A_COOKIE);
 	memset(snapshot, 0, sizeof(*snapshot));
-	claim->bridge->cookie = vcsi_get_u64(a[VCS_UB_A_COOKIE]);
-	snapshot->incarnation = vcsi_get_u64(a[VCS_UB_A_INCARNATION]);
-	snapshot->load_id = vcsi_get_u64(a[VCS_UB_A_LOAD_ID]);
-	snapshot->grace_ms = vcsi_get_u32(a[VCS_UB_A_GRACE_MS]);
-	snapshot->drained = a[VCS_UB_A_DRAINED];
-	snapshot->suspended = a[VCS_UB_A_SUSPENDED];
-	prev = a[VCS_UB_A_PREV_INCARNATIONS];
-	if (prev && nla_len(prev) == sizeof(snapshot->prev_incarnations))
-		memcpy(snapshot->prev_incarnations, nla_data(prev),
-		       sizeof(snapshot->prev_incarnations));
-	machine = a[VCS_UB_A_MACHINE_ID];
-	if (machine && nla_len(machine) == sizeof(snapshot->machine_id))
-		memcpy(snapshot->machine_id, nla_data(machine), sizeof(snapshot->machine_id));
-	claim->err = snapshot_parse_view(claim->bridge, nlh, a, snapshot);
-	if (!claim->err)
-		claim->err = parse_saved_daemon_state(claim->bridge, a[VCS_UB_A_STATE], snapshot);
-	claim->bridge->generation = snapshot->view.generation;
+	snapshot->incarnation = vcsi_u64(msg, VCS_UB_A_INCARNATION);
+	snapshot->load_id = vcsi_u64(msg, VCS_UB_A_LOAD_ID);
+	snapshot->grace_ms = vcsi_u32(msg, VCS_UB_A_GRACE_MS);
+	snapshot->drained = vcsi_has(msg, VCS_UB_A_DRAINED);
+	snapshot->suspended = vcsi_has(msg, VCS_UB_A_SUSPENDED);
+	vcsi_get(msg, VCS_UB_A_PREV_INCARNATIONS, snapshot->prev_incarnations,
+		 sizeof(snapshot->prev_incarnations));
+	vcsi_get(msg, VCS_UB_A_MACHINE_ID, snapshot->machine_id, sizeof(snapshot->machine_id));
+	vcs_message_data(msg, (int)VCS_UB_A_STATE, &snapshot->state_len);
+	claim->is_valid = (!vcsi_has(msg, VCS_UB_A_UUID) || parse_view(msg, claim)) &&
+			  snapshot->state_len <= sizeof(bridge->state);
+	if (claim->is_valid && vcsi_get(msg, VCS_UB_A_STATE, bridge->state, snapshot->state_len))
+		snapshot->state = bridge->state;
 }
 
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 		     struct vcs_bridge_snapshot *snapshot)
 {
 	struct vcs_bridge_snapshot scratch;
-	struct claim_ctx claim = {
-		.bridge = bridge,
-		.snapshot = snapshot ? snapshot : &scratch,
-		.err = -EPROTO,
-	};
+	struct claim_ctx claim = { .bridge = bridge, .snapshot = snapshot ?: &scratch };
 	int ret;
 
-	bridge_clear_owner_state(bridge);
+	bridge->cookie = 0;
+	bridge->generation = 0;
+	bridge->nr_queued = 0;
+	bridge->overflow = false;
 	/* Resolve the family ID again, because it changes when the module is reloaded. */
 	ret = vcsi_resolve_family(&bridge->socket, false);
 	if (ret)
@@ -429,45 +318,42 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_CLAIM);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_DEADLINE_MS, deadline_ms);
 	ret = vcsi_bridge_call(bridge, bridge_parse_claim_reply, &claim);
-	if (!ret && claim.err)
-		ret = vcsi_fail(&bridge->socket, -claim.err, "malformed reply to CLAIM");
+	if (!ret && !claim.is_valid)
+		ret = vcsi_fail(&bridge->socket, EPROTO, "malformed reply to CLAIM");
 	return ret;
 }
 
 struct info_ctx {
 	struct vcs_bridge_info *info;
-	int err;
+	bool is_valid;
 };
 
-static void bridge_parse_info_reply(const struct nlmsghdr *nlh, void *arg)
+static void bridge_parse_info_reply(const struct vcs_message *msg, void *arg)
 {
-	struct nlattr *a[VCS_UB_A_MAX + 1];
 	struct info_ctx *ctx = arg;
 	struct vcs_bridge_info *info = ctx->info;
 
-	if (vcsi_parse(nlh, a, VCS_UB_A_MAX))
-		return;
-	info->generation = vcsi_get_u64(a[VCS_UB_A_GENERATION]);
-	info->position = vcsi_get_u64(a[VCS_UB_A_POSITION]);
-	info->silent_ms = vcsi_get_u64(a[VCS_UB_A_SILENT_MS]);
-	info->grace_left_ms = vcsi_get_u64(a[VCS_UB_A_GRACE_LEFT_MS]);
-	info->owner = vcsi_get_u32(a[VCS_UB_A_OWNER]);
-	info->deadline_ms = vcsi_get_u32(a[VCS_UB_A_DEADLINE_MS]);
-	info->grace_ms = vcsi_get_u32(a[VCS_UB_A_GRACE_MS]);
-	info->pending = vcsi_get_u32(a[VCS_UB_A_PENDING]);
-	info->suspended = a[VCS_UB_A_SUSPENDED];
-	ctx->err = 0;
+	info->generation = vcsi_u64(msg, VCS_UB_A_GENERATION);
+	info->position = vcsi_u64(msg, VCS_UB_A_POSITION);
+	info->silent_ms = vcsi_u64(msg, VCS_UB_A_SILENT_MS);
+	info->grace_left_ms = vcsi_u64(msg, VCS_UB_A_GRACE_LEFT_MS);
+	info->owner = vcsi_u32(msg, VCS_UB_A_OWNER);
+	info->deadline_ms = vcsi_u32(msg, VCS_UB_A_DEADLINE_MS);
+	info->grace_ms = vcsi_u32(msg, VCS_UB_A_GRACE_MS);
+	info->pending = vcsi_u32(msg, VCS_UB_A_PENDING);
+	info->suspended = vcsi_has(msg, VCS_UB_A_SUSPENDED);
+	ctx->is_valid = true;
 }
 
 int vcs_bridge_info(struct vcs_bridge *bridge, struct vcs_bridge_info *info)
 {
-	struct info_ctx ctx = { .info = info, .err = -EPROTO };
+	struct info_ctx ctx = { .info = info };
 	int ret;
 
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_GET);
 	ret = vcsi_bridge_call(bridge, bridge_parse_info_reply, &ctx);
-	if (!ret && ctx.err)
-		ret = vcsi_fail(&bridge->socket, -ctx.err, "malformed reply from the kernel");
+	if (!ret && !ctx.is_valid)
+		ret = vcsi_fail(&bridge->socket, EPROTO, "malformed reply from the kernel");
 	return ret;
 }
 

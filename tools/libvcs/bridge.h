@@ -43,14 +43,14 @@ struct vcs_bridge {
 	bool event_fd_set;
 
 	/* Ring buffer of requests that have not been dispatched yet. */
-	struct vcsi_request *requests;
+	struct vcsi_request requests[VCSI_REQUESTS_MAX];
 	unsigned int head;
 	unsigned int nr_queued;
 	bool overflow;
 	struct vcsi_request current;	/* the request whose callback is running */
 
 	/* Storage for the snapshot that the last vcs_bridge_claim() returned. */
-	struct vcs_bridge_member *members;
+	struct vcs_bridge_member members[VCS_BRIDGE_NODES_MAX];
 	unsigned char state[VCS_USERBRIDGE_STATE_MAX];
 };
 
@@ -59,6 +59,6 @@ struct vcs_bridge {
  * vcsi_bridge_call() sends the message and passes the reply to @fn.
  */
 void vcsi_bridge_begin(struct vcs_bridge *bridge, int cmd);
-int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg);
+int vcsi_bridge_call(struct vcs_bridge *bridge, vcs_message_fn fn, void *arg);
 
 #endif

@@ -5,21 +5,17 @@
  * those of the kernel's consumer API.
  */
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include "listener.h"
 
 #define VIEW_ATTEMPTS	16
 
-/* The reply to VCS_CMD_GET_CLUSTER. @nr_members is 0 if this node has no view. */
+/* The reply to VCS_CMD_GET_CLUSTER. */
 struct cluster_status {
-	uint8_t uuid[VCS_UUID_LEN];
-	uint64_t generation;
-	uint32_t expected_votes;
-	uint32_t quorum;
-	uint32_t local_nodeid;
-	uint32_t nr_members;
 	bool quorate;
+	struct vcs_view view;	/* without members; its @nr_members is 0 if there is no view */
 };
 
 struct member_dump {
@@ -28,7 +24,7 @@ struct member_dump {
 	size_t nr_received;
 };
 
-static int call_and_translate_errno(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
+static int call_and_translate_errno(struct vcsi_socket *s, vcs_message_fn fn, void *arg)
 {
 	int ret = vcsi_call(s, fn, arg);
 
@@ -42,112 +38,90 @@ static int call_and_translate_errno(struct vcsi_socket *s, vcsi_msg_fn fn, void 
 	return -s->error.err;
 }
 
-static void cluster_parse_status(const struct nlmsghdr *nlh, void *arg)
+static void cluster_parse_status(const struct vcs_message *msg, void *arg)
 {
 	struct cluster_status *status = arg;
-	struct nlattr *attrs[VCS_A_MAX + 1];
 
-	if (vcsi_parse(nlh, attrs, VCS_A_MAX))
-		return;
-	*status = (struct cluster_status){
-		.generation = vcsi_get_u64(attrs[VCS_A_GENERATION]),
-		.expected_votes = vcsi_get_u32(attrs[VCS_A_EXPECTED_VOTES]),
-		.quorum = vcsi_get_u32(attrs[VCS_A_QUORUM]),
-		.local_nodeid = vcsi_get_u32(attrs[VCS_A_LOCAL_NODE]),
-		.nr_members = vcsi_get_u32(attrs[VCS_A_NR_MEMBERS]),
-		.quorate = attrs[VCS_A_QUORATE] && nla_get_u8(attrs[VCS_A_QUORATE]),
+	status->quorate = vcs_message_bool(msg, VCS_A_QUORATE);
+	status->view = (struct vcs_view){
+		.generation = vcs_message_u64(msg, VCS_A_GENERATION),
+		.expected_votes = vcs_message_u32(msg, VCS_A_EXPECTED_VOTES),
+		.quorum = vcs_message_u32(msg, VCS_A_QUORUM),
+		.local_nodeid = vcs_message_u32(msg, VCS_A_LOCAL_NODE),
+		.nr_members = vcs_message_u32(msg, VCS_A_NR_MEMBERS),
 	};
-	if (attrs[VCS_A_UUID])
-		nla_memcpy(status->uuid, attrs[VCS_A_UUID], sizeof(status->uuid));
+	vcsi_get(msg, VCS_A_UUID, status->view.uuid, VCS_UUID_LEN);
+}
+
+static int query_status(struct vcs_listener *listener, struct cluster_status *status)
+{
+	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
+
+	*status = (struct cluster_status){};
+	return call_and_translate_errno(s, cluster_parse_status, status);
 }
 
 bool vcs_is_quorate(struct vcs_listener *listener)
 {
-	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
-	struct cluster_status status = { 0 };
+	struct cluster_status status;
 
-	return !call_and_translate_errno(s, cluster_parse_status, &status) && status.quorate;
+	return !query_status(listener, &status) && status.quorate;
 }
 
 /*
  * A VCS_CMD_GET_NODE dump lists the members of the view, including suspect ones, in the order of
  * their IDs.
  */
-static void view_parse_member(const struct nlmsghdr *nlh, void *arg)
+static void view_parse_member(const struct vcs_message *msg, void *arg)
 {
-	struct nlattr *attrs[VCS_A_MAX + 1];
 	struct member_dump *dump = arg;
 
-	if (vcsi_parse(nlh, attrs, VCS_A_MAX) || dump->nr_received++ >= dump->view->nr_members)
+	if (dump->nr_received++ >= dump->view->nr_members)
 		return;
 	dump->view->members[dump->nr_received - 1] = (struct vcs_member){
-		.incarnation = vcsi_get_u64(attrs[VCS_A_INCARNATION]),
-		.joined_generation = vcsi_get_u64(attrs[VCS_A_JOINED_GENERATION]),
-		.nodeid = vcsi_get_u32(attrs[VCS_A_NODEID]),
-		.votes = vcsi_get_u32(attrs[VCS_A_VOTES]),
-		.addr = vcsi_get_address(attrs[VCS_A_ADDRESS]),
+		.incarnation = vcs_message_u64(msg, VCS_A_INCARNATION),
+		.joined_generation = vcs_message_u64(msg, VCS_A_JOINED_GENERATION),
+		.nodeid = vcs_message_u32(msg, VCS_A_NODEID),
+		.votes = vcs_message_u32(msg, VCS_A_VOTES),
+		.addr = vcs_message_address(msg, VCS_A_ADDRESS),
 	};
-}
-
-static struct vcs_view *view_alloc(const struct cluster_status *status)
-{
-	struct vcs_view *view;
-
-	view = calloc(1, sizeof(*view) + status->nr_members * sizeof(*view->members));
-	if (!view)
-		return NULL;
-	memcpy(view->uuid, status->uuid, sizeof(view->uuid));
-	view->generation = status->generation;
-	view->expected_votes = status->expected_votes;
-	view->quorum = status->quorum;
-	view->local_nodeid = status->local_nodeid;
-	view->nr_members = status->nr_members;
-	return view;
-}
-
-/*
- * Fill in the members of @view from a VCS_CMD_GET_NODE dump. The dump does not include a
- * generation, so check afterwards that @view is still current. Returns -EAGAIN if the view has
- * changed.
- */
-static int view_fetch_members(struct vcs_listener *listener, struct vcs_view *view)
-{
-	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_NODE);
-	struct member_dump dump = { .view = view };
-	struct cluster_status status = { 0 };
-	int ret;
-
-	vcsi_set_dump_flag(s);
-	ret = call_and_translate_errno(s, view_parse_member, &dump);
-	if (ret)
-		return ret;
-	vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
-	ret = call_and_translate_errno(s, cluster_parse_status, &status);
-	if (ret)
-		return ret;
-	if (status.generation != view->generation || memcmp(status.uuid, view->uuid, VCS_UUID_LEN))
-		return vcsi_fail(s, EAGAIN, "the view changed while it was being read");
-	if (dump.nr_received != view->nr_members)
-		return vcsi_fail(s, EPROTO,
-				 "the kernel listed a different number of members than the view has");
-	return 0;
 }
 
 /* On failure, the caller must still free *@view. */
 static int view_fetch(struct vcs_listener *listener, struct vcs_view **view)
 {
-	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
-	struct cluster_status status = { 0 };
-	int ret = call_and_translate_errno(s, cluster_parse_status, &status);
+	struct cluster_status before, after;
+	int ret = query_status(listener, &before);
+	size_t size;
 
 	if (ret)
 		return ret;
-	if (!status.nr_members)
+
+	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_NODE);
+
+	if (!before.view.nr_members)
 		return vcsi_fail(s, ENOTCONN, "this node is not a member of the cluster");
-	*view = view_alloc(&status);
+	if (!ckd_mul(&size, before.view.nr_members, sizeof(struct vcs_member)) &&
+	    !ckd_add(&size, size, sizeof(**view)))
+		*view = calloc(1, size);
 	if (!*view)
 		return vcsi_fail_nomem(&s->error);
-	return view_fetch_members(listener, *view);
+	**view = before.view;
+
+	struct member_dump dump = { .view = *view };
+
+	/* The dump has no generation, so check afterwards that the view is still current. */
+	vcsi_set_dump_flag(s);
+	ret = call_and_translate_errno(s, view_parse_member, &dump) ?: query_status(listener, &after);
+	if (ret)
+		return ret;
+	if (after.view.generation != before.view.generation ||
+	    memcmp(after.view.uuid, before.view.uuid, VCS_UUID_LEN))
+		return vcsi_fail(s, EAGAIN, "the view changed while it was being read");
+	if (dump.nr_received != before.view.nr_members)
+		return vcsi_fail(s, EPROTO,
+				 "the kernel listed a different number of members than the view has");
+	return 0;
 }
 
 const struct vcs_view *vcs_view_get(struct vcs_listener *listener)

@@ -6,7 +6,6 @@
  * the client to the kernel, and receives only notifications that a callback is pending.
  */
 #include <errno.h>
-#include <linux/genetlink.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,109 +52,76 @@ struct vcs_listener {
 	unsigned char data[VCS_GROUP_MESSAGE_MAX];
 };
 
-static void member_list_append(struct vcs_group_member *list, size_t *nr, size_t max,
-			       const struct vcs_group_member *member)
+static void listener_parse_member(const struct vcs_message *msg, void *arg)
 {
-	if (*nr < max)
-		list[(*nr)++] = *member;
-}
-
-static void listener_parse_member(struct vcs_listener *listener, struct nlattr *nest)
-{
+	uint32_t phase = vcs_message_u32(msg, VCS_A_GROUP_PHASE);
+	struct vcs_listener *listener = arg;
 	struct vcs_change *change = &listener->change;
-	struct nlattr *attrs[VCS_A_MAX + 1];
-	struct vcs_group_member member;
-	uint32_t phase;
-
-	if (nla_parse_nested(attrs, VCS_A_MAX, nest, NULL))
-		return;
-	phase = vcsi_get_u32(attrs[VCS_A_GROUP_PHASE]);
-	member = (struct vcs_group_member){
-		.incarnation = vcsi_get_u64(attrs[VCS_A_INCARNATION]),
-		.joined_seq = vcsi_get_u64(attrs[VCS_A_RECOVERY_SEQ]),
-		.nodeid = vcsi_get_u32(attrs[VCS_A_NODEID]),
-		.slot = vcsi_get_u32(attrs[VCS_A_SLOT]),
+	struct vcs_group_member member = {
+		.incarnation = vcs_message_u64(msg, VCS_A_INCARNATION),
+		.joined_seq = vcs_message_u64(msg, VCS_A_RECOVERY_SEQ),
+		.nodeid = vcs_message_u32(msg, VCS_A_NODEID),
+		.slot = vcs_message_u32(msg, VCS_A_SLOT),
 		.joined = phase == VCS_GROUP_JOINING,
 		.withdrawn = phase == VCS_GROUP_WITHDRAWN,
-		.addr = vcsi_get_address(attrs[VCS_A_ADDRESS]),
+		.addr = vcs_message_address(msg, VCS_A_ADDRESS),
 	};
-	if (attrs[VCS_A_HOSTNAME])
-		nla_strlcpy(member.hostname, attrs[VCS_A_HOSTNAME], sizeof(member.hostname));
-	if (phase == VCS_GROUP_LEFT)
-		member_list_append(listener->left, &change->nr_left, DEPARTED_MAX, &member);
-	else if (phase == VCS_GROUP_FAILED || phase == VCS_GROUP_WITHDRAWN)
-		member_list_append(listener->failed, &change->nr_failed, DEPARTED_MAX, &member);
-	else
-		member_list_append(listener->members, &change->nr_members, VCS_GROUP_MEMBERS_MAX,
-				   &member);
+
+	snprintf(member.hostname, sizeof(member.hostname), "%s",
+		 vcs_message_string(msg, VCS_A_HOSTNAME));
+	if (phase == VCS_GROUP_LEFT) {
+		if (change->nr_left < DEPARTED_MAX)
+			listener->left[change->nr_left++] = member;
+	} else if (phase == VCS_GROUP_FAILED || phase == VCS_GROUP_WITHDRAWN) {
+		if (change->nr_failed < DEPARTED_MAX)
+			listener->failed[change->nr_failed++] = member;
+	} else if (change->nr_members < VCS_GROUP_MEMBERS_MAX) {
+		listener->members[change->nr_members++] = member;
+	}
 }
 
-static void listener_parse_change(struct vcs_listener *listener, const struct nlmsghdr *nlh,
-				  struct nlattr **attrs)
+static void listener_parse_change(struct vcs_listener *listener, const struct vcs_message *msg)
 {
-	uint32_t local_nodeid = vcsi_get_u32(attrs[VCS_A_LOCAL_NODE]);
 	struct vcs_change *change = &listener->change;
-	struct nlattr *attr;
-	int rem;
 
 	*change = (struct vcs_change){
-		.id.seq = vcsi_get_u64(attrs[VCS_A_RECOVERY_SEQ]),
-		.first = attrs[VCS_A_FIRST],
+		.id.seq = vcs_message_u64(msg, VCS_A_RECOVERY_SEQ),
+		.first = vcs_message_has(msg, VCS_A_FIRST),
 		.members = listener->members,
 		.left = listener->left,
 		.failed = listener->failed,
 	};
-	nlmsg_for_each_attr(attr, (struct nlmsghdr *)nlh, GENL_HDRLEN, rem)
-		if (nla_type(attr) == VCS_A_MEMBER)
-			listener_parse_member(listener, attr);
+	vcs_message_for_each(msg, VCS_A_MEMBER, listener_parse_member, listener);
 	for (size_t i = 0; i < change->nr_members; i++)
-		if (change->members[i].nodeid == local_nodeid)
+		if (change->members[i].nodeid == vcs_message_u32(msg, VCS_A_LOCAL_NODE))
 			change->local = &change->members[i];
 }
 
-static void listener_parse_listen_reply(const struct nlmsghdr *nlh, void *arg)
+static void listener_parse_listen_reply(const struct vcs_message *msg, void *arg)
 {
 	struct vcs_listener *listener = arg;
-	struct nlattr *attrs[VCS_A_MAX + 1];
 
-	if (vcsi_parse(nlh, attrs, VCS_A_MAX))
-		return;
-	listener->cookie = vcsi_get_u64(attrs[VCS_A_COOKIE]);
-	listener_parse_change(listener, nlh, attrs);
+	listener->cookie = vcs_message_u64(msg, VCS_A_COOKIE);
+	listener_parse_change(listener, msg);
 }
 
-static void listener_parse_callback(const struct nlmsghdr *nlh, void *arg)
+static void listener_parse_callback(const struct vcs_message *msg, void *arg)
 {
 	struct vcs_listener *listener = arg;
-	struct nlattr *attrs[VCS_A_MAX + 1];
 
-	if (vcsi_parse(nlh, attrs, VCS_A_MAX))
-		return;
-	listener->callback = vcsi_get_u32(attrs[VCS_A_CALLBACK]);
-	if (attrs[VCS_A_CALLBACK_SEQ])
-		listener->callback_seq = vcsi_get_u64(attrs[VCS_A_CALLBACK_SEQ]);
+	listener->callback = vcs_message_u32(msg, VCS_A_CALLBACK);
+	vcsi_get(msg, VCS_A_CALLBACK_SEQ, &listener->callback_seq, sizeof(listener->callback_seq));
 	if (listener->callback == VCS_LISTENER_CB_START)
-		listener_parse_change(listener, nlh, attrs);
-	listener->quorate = attrs[VCS_A_QUORATE] && nla_get_u8(attrs[VCS_A_QUORATE]);
-	/*
-	 * If the kernel does not say why the listener ended, assume an eviction, which is the safe
-	 * choice.
-	 */
-	listener->ended_error = attrs[VCS_A_ERROR] ? (int32_t)vcsi_get_u32(attrs[VCS_A_ERROR]) :
-						     -ECONNABORTED;
-	listener->from = vcsi_get_u32(attrs[VCS_A_NODEID]);
-	listener->len = 0;
-	if (attrs[VCS_A_DATA] && nla_len(attrs[VCS_A_DATA]) <= VCS_GROUP_MESSAGE_MAX) {
-		listener->len = nla_len(attrs[VCS_A_DATA]);
-		memcpy(listener->data, nla_data(attrs[VCS_A_DATA]), listener->len);
-	}
-}
-
-/* Make the error of the notify socket visible through vcs_listener_error(). */
-static int listener_propagate_socket_error(struct vcs_listener *listener, int ret)
-{
-	listener->calls.error = listener->notify.error;
-	return ret;
+		listener_parse_change(listener, msg);
+	listener->quorate = vcs_message_bool(msg, VCS_A_QUORATE);
+	/* If the kernel does not say why the listener ended, an eviction is the safe guess. */
+	listener->ended_error = -ECONNABORTED;
+	vcsi_get(msg, VCS_A_ERROR, &listener->ended_error, sizeof(listener->ended_error));
+	listener->from = vcs_message_u32(msg, VCS_A_NODEID);
+	vcs_message_data(msg, VCS_A_DATA, &listener->len);
+	if (listener->len > VCS_GROUP_MESSAGE_MAX)
+		listener->len = 0;
+	vcsi_get(msg, VCS_A_DATA, listener->data, listener->len);
 }
 
 /* Replace the netlink errno of the last call with @err, the errno of the consumer API. */
@@ -167,15 +133,13 @@ static int listener_replace_errno(struct vcs_listener *listener, int err)
 
 static int listener_open_sockets(struct vcs_listener *listener)
 {
-	int ret = vcsi_open(&listener->calls, &vcsi_core_names);
+	int ret = vcsi_connect(&listener->calls, &vcsi_core_names);
 
-	if (!ret)
-		ret = vcsi_resolve_family(&listener->calls, true);
 	if (ret)
 		return ret;
 	ret = vcsi_open(&listener->notify, &vcsi_core_names);
 	listener->notify.family = listener->calls.family;
-	return listener_propagate_socket_error(listener, ret);
+	return vcsi_export_error(&listener->notify, &listener->calls.error, ret);
 }
 
 static int listener_send_register_request(struct vcs_listener *listener, const char *cluster,
@@ -204,7 +168,7 @@ static int listener_send_register_request(struct vcs_listener *listener, const c
 	if (listener->ops.cluster_changed)
 		vcsi_put(s, VCS_A_NOTIFY_CHANGES, NULL, 0);
 	ret = vcsi_call(s, listener_parse_listen_reply, listener);
-	listener_propagate_socket_error(listener, ret);
+	vcsi_export_error(&listener->notify, &listener->calls.error, ret);
 	return ret == -EBUSY ? listener_replace_errno(listener, EEXIST) : ret;
 }
 
@@ -227,8 +191,7 @@ int vcs_register_listener(struct vcs_listener **listener, const char *cluster, c
 	if (!ret)
 		ret = listener_send_register_request(new, cluster, name, options);
 	if (ret) {
-		if (e)
-			*e = new->calls.error;
+		vcsi_export_error(&new->calls, e, ret);
 		vcs_listener_close(new);
 		return ret;
 	}
@@ -455,7 +418,7 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 		ret = vcsi_receive(&listener->notify);
 	while (!ret);
 	if (ret != -EAGAIN)
-		return listener_propagate_socket_error(listener, ret);
+		return vcsi_export_error(&listener->notify, &listener->calls.error, ret);
 	listener->dispatching = true;
 	do {
 		/*
@@ -463,9 +426,7 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 		 * next callback. The kernel repeats its notification only until that callback is
 		 * fetched, so a retry that failed after the fetch would never be repeated.
 		 */
-		ret = listener_retry_completion(listener);
-		if (!ret)
-			ret = listener_fetch_callback(listener);
+		ret = listener_retry_completion(listener) ?: listener_fetch_callback(listener);
 		if (!ret)
 			listener_run_callback(listener);
 	} while (!ret && !listener->unregistered && listener->callback != VCS_LISTENER_CB_NONE);

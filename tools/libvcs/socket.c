@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "socket.h"
 
@@ -26,7 +27,7 @@
 
 struct call_state {
 	struct vcsi_socket *s;
-	vcsi_msg_fn fn;
+	vcs_message_fn fn;
 	void *arg;
 	bool done;
 	bool interrupted;
@@ -35,9 +36,7 @@ struct call_state {
 
 const char *vcsi_strerror(int err)
 {
-	const char *text = strerrordesc_np(err);
-
-	return text ? text : "unknown error";
+	return strerrordesc_np(err) ?: "unknown error";
 }
 
 int vcsi_fail(struct vcsi_socket *s, int err, const char *fmt, ...)
@@ -59,21 +58,16 @@ int vcsi_fail_nomem(struct vcs_error *e)
 	return -ENOMEM;
 }
 
+int vcsi_export_error(const struct vcsi_socket *s, struct vcs_error *e, int ret)
+{
+	if (e)
+		*e = s->error;
+	return ret;
+}
+
 static int socket_set_option(struct vcsi_socket *s, int option, int value)
 {
 	return setsockopt(s->fd, SOL_SOCKET, option, &value, sizeof(value));
-}
-
-/* Set the socket options. Failures are ignored, because the socket works without these options. */
-static void socket_init_options(struct vcsi_socket *s)
-{
-	int one = 1;
-
-	setsockopt(s->fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one));
-	setsockopt(s->fd, SOL_NETLINK, NETLINK_CAP_ACK, &one, sizeof(one));
-	/* Enlarge the send buffer, because its size limits the length of a message. */
-	if (socket_set_option(s, SO_SNDBUFFORCE, VCSI_BUFFER_SIZE))
-		socket_set_option(s, SO_SNDBUF, VCSI_BUFFER_SIZE);
 }
 
 void vcsi_grow_rcvbuf(struct vcsi_socket *s, bool force)
@@ -84,26 +78,36 @@ void vcsi_grow_rcvbuf(struct vcsi_socket *s, bool force)
 
 int vcsi_open(struct vcsi_socket *s, const struct vcsi_names *names)
 {
-	int ret;
-
-	memset(s, 0, sizeof(*s));
-	s->fd = -1;
-	s->names = names;
-	s->nl = nl_socket_alloc();
-	s->tx = nlmsg_alloc_size(VCSI_BUFFER_SIZE);
-	s->rx = calloc(1, VCSI_BUFFER_SIZE);
-	s->batch = calloc(1, VCSI_BUFFER_SIZE);
+	*s = (struct vcsi_socket){
+		.fd = -1,
+		.names = names,
+		.nl = nl_socket_alloc(),
+		.tx = nlmsg_alloc_size(VCSI_BUFFER_SIZE),
+		.rx = calloc(1, VCSI_BUFFER_SIZE),
+		.batch = calloc(1, VCSI_BUFFER_SIZE),
+	};
 	if (!s->nl || !s->tx || !s->rx || !s->batch)
-		return vcsi_fail(s, ENOMEM, "out of memory");
+		return vcsi_fail_nomem(&s->error);
 	errno = 0;
-	ret = nl_connect(s->nl, NETLINK_GENERIC);
+
+	int ret = nl_connect(s->nl, NETLINK_GENERIC);
+
 	if (ret)
-		return vcsi_fail(s, errno ? errno : EIO,
-				 "cannot open a netlink socket: %s",
+		return vcsi_fail(s, errno ?: EIO, "cannot open a netlink socket: %s",
 				 nl_geterror(ret));
 	s->fd = nl_socket_get_fd(s->nl);
-	socket_init_options(s);
+	/* The socket also works without these options. */
+	setsockopt(s->fd, SOL_NETLINK, NETLINK_EXT_ACK, &(int){ 1 }, sizeof(int));
+	setsockopt(s->fd, SOL_NETLINK, NETLINK_CAP_ACK, &(int){ 1 }, sizeof(int));
+	/* The size of the send buffer limits the length of a message. */
+	if (socket_set_option(s, SO_SNDBUFFORCE, VCSI_BUFFER_SIZE))
+		socket_set_option(s, SO_SNDBUF, VCSI_BUFFER_SIZE);
 	return 0;
+}
+
+int vcsi_connect(struct vcsi_socket *s, const struct vcsi_names *names)
+{
+	return vcsi_open(s, names) ?: vcsi_resolve_family(s, true);
 }
 
 void vcsi_close(struct vcsi_socket *s)
@@ -202,35 +206,6 @@ void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest)
 		nla_nest_end(s->tx, nest);
 }
 
-static const char *attr_lookup_name(const char *(*names)(unsigned int), const struct nlattr *attr)
-{
-	const char *name = names ? names(nla_type(attr)) : NULL;
-
-	return name ? name : "";
-}
-
-static bool attr_is_within(const struct nlattr *inner, const struct nlattr *attr)
-{
-	const char *start = (const char *)attr;
-	const char *at = (const char *)inner;
-
-	return at >= start && at < start + NLA_HDRLEN + nla_len(attr);
-}
-
-static void error_append_nested_attr_name(struct vcsi_socket *s, const struct nlattr *bad,
-					  const struct nlattr *attr)
-{
-	size_t len = strlen(s->error.attr);
-	struct nlattr *inner;
-	int rem;
-
-	nla_for_each_nested(inner, attr, rem)
-		if (inner == bad)
-			snprintf(s->error.attr + len,
-				 sizeof(s->error.attr) - len, ".%s",
-				 attr_lookup_name(s->names->nested, inner));
-}
-
 static struct nlmsghdr *socket_find_sent_msg(struct vcsi_socket *s, uint32_t seq)
 {
 	struct nlmsghdr *nlh = (void *)s->batch;
@@ -246,80 +221,63 @@ static struct nlmsghdr *socket_find_sent_msg(struct vcsi_socket *s, uint32_t seq
 static void identify_rejected_attr(struct vcsi_socket *s, uint32_t seq, uint32_t offset)
 {
 	struct nlmsghdr *nlh = socket_find_sent_msg(s, seq);
-	const struct nlattr *bad = (const void *)((const char *)nlh + offset);
-	struct nlattr *attr;
-	int rem;
+	const char *bad = (const char *)nlh + offset;
+	struct nlattr *attr, *inner;
+	int rem, inner_rem;
 
 	nlmsg_for_each_attr(attr, nlh, GENL_HDRLEN, rem) {
-		if (!attr_is_within(bad, attr))
+		if (!s->names->attr || bad < (char *)attr || bad >= (char *)attr + attr->nla_len)
 			continue;
-		snprintf(s->error.attr, sizeof(s->error.attr), "%s",
-			 attr_lookup_name(s->names->attr, attr));
-		if (bad != attr && s->names->nested)
-			error_append_nested_attr_name(s, bad, attr);
+
+		const char *name = s->names->attr(nla_type(attr)) ?: "";
+
+		snprintf(s->error.attr, sizeof(s->error.attr), "%s", name);
+		nla_for_each_nested(inner, attr, inner_rem)
+			if ((char *)inner == bad)
+				snprintf(s->error.attr, sizeof(s->error.attr), "%s.%s", name,
+					 s->names->nested(nla_type(inner)) ?: "");
 	}
 }
 
-static const char *error_default_text(int err)
+/* The attributes of the extended ACK start at offset @skip of @nlh. */
+static void set_error_from_ack(struct vcsi_socket *s, const struct nlmsghdr *nlh, int err,
+			       size_t skip)
 {
-	if (err == EPERM)
-		return "requires CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";
-	return vcsi_strerror(err);
-}
+	struct nlattr *tlv[NLMSGERR_ATTR_MAX + 1] = {};
+	int len = nlmsg_datalen(nlh) - skip;
+	char text[256] = "";
 
-/* Remove trailing spaces, which the kernel adds as padding to some extended ACK messages. */
-static void trim_trailing_spaces(char *text)
-{
-	size_t len = strlen(text);
-
-	while (len && text[len - 1] == ' ')
-		text[--len] = '\0';
-}
-
-static void error_set_from_extack(struct vcsi_socket *s, uint32_t seq, int err, struct nlattr **tlv)
-{
-	char extack_msg[256] = "";
-
+	if ((nlh->nlmsg_flags & NLM_F_ACK_TLVS) && len > 0)
+		nla_parse(tlv, NLMSGERR_ATTR_MAX, nlmsg_data(nlh) + skip, len, NULL);
+	vcsi_fail(s, err, "%s", err != EPERM ? vcsi_strerror(err) :
+		  "requires CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace");
+	if (tlv[NLMSGERR_ATTR_OFFS] && nla_len(tlv[NLMSGERR_ATTR_OFFS]) == sizeof(uint32_t))
+		identify_rejected_attr(s, nlh->nlmsg_seq, nla_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
 	s->has_extack_msg = tlv[NLMSGERR_ATTR_MSG];
-	vcsi_fail(s, err, "%s", error_default_text(err));
-	if (tlv[NLMSGERR_ATTR_OFFS])
-		identify_rejected_attr(s, seq, vcsi_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
 	if (!s->has_extack_msg)
 		return;
-	nla_strlcpy(extack_msg, tlv[NLMSGERR_ATTR_MSG], sizeof(extack_msg));
-	trim_trailing_spaces(extack_msg);
-	if (s->error.attr[0] && !strstr(extack_msg, s->error.attr))
-		snprintf(s->error.text, sizeof(s->error.text), "%s: %s", s->error.attr, extack_msg);
+	nla_strlcpy(text, tlv[NLMSGERR_ATTR_MSG], sizeof(text));
+	/* The kernel pads some messages with spaces. */
+	for (len = strlen(text); len && text[len - 1] == ' ';)
+		text[--len] = '\0';
+	if (strstr(text, s->error.attr))
+		snprintf(s->error.text, sizeof(s->error.text), "%s", text);
 	else
-		snprintf(s->error.text, sizeof(s->error.text), "%s", extack_msg);
-}
-
-static void extack_parse(const struct nlmsghdr *nlh, size_t skip, struct nlattr **tlv)
-{
-	char *start = (char *)nlmsg_data(nlh) + skip;
-	int len = nlmsg_datalen(nlh) - skip;
-
-	memset(tlv, 0, (NLMSGERR_ATTR_MAX + 1) * sizeof(*tlv));
-	if ((nlh->nlmsg_flags & NLM_F_ACK_TLVS) && len > 0)
-		nla_parse(tlv, NLMSGERR_ATTR_MAX, (struct nlattr *)start, len, NULL);
+		snprintf(s->error.text, sizeof(s->error.text), "%s: %s", s->error.attr, text);
 }
 
 /*
- * Record the kernel's result for one request. The extended ACK attributes of @nlh start at offset
- * @skip. In a batch, the kernel acknowledges the last message and every message that fails. The
- * first error becomes the result of the call, except that -EALREADY is replaced by any later error,
+ * In a batch, the kernel acknowledges the last message and every message that fails. The first
+ * error becomes the result of the call, except that -EALREADY is replaced by any later error,
  * because the kernel continues the batch after -EALREADY.
  */
 static void record_request_result(struct call_state *call, const struct nlmsghdr *nlh, int error,
 				  size_t skip)
 {
-	struct nlattr *tlv[NLMSGERR_ATTR_MAX + 1];
-
 	call->done = nlh->nlmsg_seq == call->s->seq;
 	if (error >= 0 || (call->ret && call->ret != -EALREADY))
 		return;
-	extack_parse(nlh, skip, tlv);
-	error_set_from_extack(call->s, nlh->nlmsg_seq, -error, tlv);
+	set_error_from_ack(call->s, nlh, -error, skip);
 	call->ret = error;
 }
 
@@ -347,6 +305,17 @@ static void call_parse_dump_done(struct call_state *call, const struct nlmsghdr 
 	record_request_result(call, nlh, error, NLMSG_ALIGN(sizeof(error)));
 }
 
+static void deliver_msg(const struct nlmsghdr *nlh, vcs_message_fn fn, void *arg)
+{
+	const struct genlmsghdr *header = nlmsg_data(nlh);
+	struct vcs_message message;
+
+	if (fn && nlmsg_valid_hdr(nlh, GENL_HDRLEN) &&
+	    vcsi_message_parse(&message, header->cmd, nlmsg_attrdata(nlh, GENL_HDRLEN),
+			       nlmsg_attrlen(nlh, GENL_HDRLEN)))
+		fn(&message, arg);
+}
+
 static void call_dispatch_reply(struct call_state *call, const struct nlmsghdr *nlh)
 {
 	if (nlh->nlmsg_flags & NLM_F_DUMP_INTR)
@@ -359,8 +328,8 @@ static void call_dispatch_reply(struct call_state *call, const struct nlmsghdr *
 		call_parse_dump_done(call, nlh);
 		break;
 	default:
-		if (call->fn && !call->ret)
-			call->fn(nlh, call->arg);
+		if (!call->ret)
+			deliver_msg(nlh, call->fn, call->arg);
 	}
 }
 
@@ -377,9 +346,8 @@ static void socket_dispatch_datagram(struct vcsi_socket *s, struct call_state *c
 	for (; nlmsg_ok(nlh, left); nlh = nlmsg_next(nlh, &left)) {
 		if (call && socket_msg_is_reply(s, nlh))
 			call_dispatch_reply(call, nlh);
-		else if (s->notify_fn && !nlh->nlmsg_seq &&
-			 nlh->nlmsg_type == (s->notify_type ? s->notify_type : s->family))
-			s->notify_fn(nlh, s->arg);
+		else if (!nlh->nlmsg_seq && nlh->nlmsg_type == (s->notify_type ?: s->family))
+			deliver_msg(nlh, s->notify_fn, s->arg);
 	}
 }
 
@@ -388,13 +356,10 @@ static int socket_recv_and_dispatch(struct vcsi_socket *s, struct call_state *ca
 {
 	struct sockaddr_nl from = { 0 };
 	socklen_t from_len = sizeof(from);
-	ssize_t len;
+	ssize_t len = TEMP_FAILURE_RETRY(recvfrom(s->fd, s->rx, VCSI_BUFFER_SIZE,
+						  MSG_DONTWAIT | MSG_TRUNC,
+						  (struct sockaddr *)&from, &from_len));
 
-	do
-		len = recvfrom(s->fd, s->rx, VCSI_BUFFER_SIZE,
-			       MSG_DONTWAIT | MSG_TRUNC,
-			       (struct sockaddr *)&from, &from_len);
-	while (len < 0 && errno == EINTR);
 	if (len < 0 && errno == ENOBUFS) {
 		s->overrun = true;
 		return 0;
@@ -419,7 +384,6 @@ static int socket_send(struct vcsi_socket *s)
 {
 	const void *data = nlmsg_hdr(s->tx);
 	size_t len = nlmsg_hdr(s->tx)->nlmsg_len;
-	ssize_t ret;
 
 	if (s->batch_len) {
 		batch_append(s);
@@ -428,15 +392,12 @@ static int socket_send(struct vcsi_socket *s)
 	}
 	if (s->tx_overflow || s->batch_len > VCSI_BUFFER_SIZE)
 		return vcsi_fail(s, EMSGSIZE, "message exceeds the kernel's size limit");
-	do
-		ret = send(s->fd, data, len, MSG_DONTWAIT);
-	while (ret < 0 && errno == EINTR);
-	if (ret < 0)
+	if (TEMP_FAILURE_RETRY(send(s->fd, data, len, MSG_DONTWAIT)) < 0)
 		return vcsi_fail(s, errno, "cannot send to the kernel: %s", vcsi_strerror(errno));
 	return 0;
 }
 
-static int socket_send_and_receive(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
+static int socket_send_and_receive(struct vcsi_socket *s, vcs_message_fn fn, void *arg)
 {
 	struct call_state call = { .s = s, .fn = fn, .arg = arg };
 	int ret;
@@ -468,7 +429,7 @@ static int socket_set_no_genl_family_error(struct vcsi_socket *s)
 	return vcsi_fail(s, ENOPROTOOPT, "%s", s->names->missing_text);
 }
 
-int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
+int vcsi_call(struct vcsi_socket *s, vcs_message_fn fn, void *arg)
 {
 	int family = s->family;
 	int ret = family ? socket_send_and_receive(s, fn, arg) : 0;
@@ -495,37 +456,24 @@ void vcsi_wipe_tx(struct vcsi_socket *s)
 	explicit_bzero(nlmsg_data(nlh), nlmsg_datalen(nlh));
 }
 
-static void family_parse_mcast_group_id(struct vcsi_socket *s, struct nlattr *groups)
+static void family_parse_reply(const struct vcs_message *reply, void *arg)
 {
-	struct nlattr *a[CTRL_ATTR_MCAST_GRP_MAX + 1];
-	struct nlattr *group;
+	struct nlattr *groups = reply->attrs[CTRL_ATTR_MCAST_GROUPS], *nest;
+	struct vcsi_socket *s = arg;
+	struct vcs_message group;
+	uint16_t id;
 	int rem;
 
+	if (strcmp(vcsi_string(reply, CTRL_ATTR_FAMILY_NAME), s->names->family) ||
+	    !vcsi_get(reply, CTRL_ATTR_FAMILY_ID, &id, sizeof(id)))
+		return;
+	s->family = id;
 	if (!groups || !s->group_name)
 		return;
-	nla_for_each_nested(group, groups, rem) {
-		if (nla_parse_nested(a, CTRL_ATTR_MCAST_GRP_MAX, group, NULL) ||
-		    !a[CTRL_ATTR_MCAST_GRP_NAME])
-			continue;
-		if (!nla_strcmp(a[CTRL_ATTR_MCAST_GRP_NAME], s->group_name))
-			s->group_id = vcsi_get_u32(a[CTRL_ATTR_MCAST_GRP_ID]);
-	}
-}
-
-static void family_parse_reply(const struct nlmsghdr *nlh, void *arg)
-{
-	struct nlattr *attrs[CTRL_ATTR_MAX + 1];
-	struct vcsi_socket *s = arg;
-	struct nlattr *id, *name;
-
-	if (vcsi_parse(nlh, attrs, CTRL_ATTR_MAX))
-		return;
-	id = attrs[CTRL_ATTR_FAMILY_ID];
-	name = attrs[CTRL_ATTR_FAMILY_NAME];
-	if (!id || nla_len(id) != sizeof(uint16_t) || !name || nla_strcmp(name, s->names->family))
-		return;
-	s->family = nla_get_u16(id);
-	family_parse_mcast_group_id(s, attrs[CTRL_ATTR_MCAST_GROUPS]);
+	nla_for_each_nested(nest, groups, rem)
+		if (vcsi_message_parse(&group, 0, nla_data(nest), nla_len(nest)) &&
+		    !strcmp(vcsi_string(&group, CTRL_ATTR_MCAST_GRP_NAME), s->group_name))
+			s->group_id = vcsi_u32(&group, CTRL_ATTR_MCAST_GRP_ID);
 }
 
 static int socket_query_family_id(struct vcsi_socket *s, bool load)
@@ -579,21 +527,6 @@ int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id)
 	return vcsi_fail(s, errno, "cannot subscribe to \"%s\": %s", group, vcsi_strerror(errno));
 }
 
-int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max)
-{
-	return genlmsg_parse((struct nlmsghdr *)nlh, 0, attrs, max, NULL) ? -EPROTO : 0;
-}
-
-uint32_t vcsi_get_u32(const struct nlattr *attr)
-{
-	return attr && nla_len(attr) == sizeof(uint32_t) ? nla_get_u32(attr) : 0;
-}
-
-uint64_t vcsi_get_u64(const struct nlattr *attr)
-{
-	return attr && nla_len(attr) == sizeof(uint64_t) ? nla_get_u64(attr) : 0;
-}
-
 void vcsi_put_address(struct vcsi_socket *s, int type, const struct sockaddr_storage *addr)
 {
 	const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)addr;
@@ -603,21 +536,4 @@ void vcsi_put_address(struct vcsi_socket *s, int type, const struct sockaddr_sto
 		vcsi_put(s, type, &in->sin_addr, sizeof(in->sin_addr));
 	else if (addr->ss_family == AF_INET6)
 		vcsi_put(s, type, &in6->sin6_addr, sizeof(in6->sin6_addr));
-}
-
-struct sockaddr_storage vcsi_get_address(const struct nlattr *attr)
-{
-	struct sockaddr_storage addr = { 0 };
-	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&addr;
-	struct sockaddr_in *in = (struct sockaddr_in *)&addr;
-	int len = attr ? nla_len(attr) : 0;
-
-	if (len == sizeof(in->sin_addr)) {
-		in->sin_family = AF_INET;
-		memcpy(&in->sin_addr, nla_data(attr), len);
-	} else if (len == sizeof(in6->sin6_addr)) {
-		in6->sin6_family = AF_INET6;
-		memcpy(&in6->sin6_addr, nla_data(attr), len);
-	}
-	return addr;
 }

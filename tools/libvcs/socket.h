@@ -6,16 +6,13 @@
 #ifndef LIBVCS_SOCKET_H
 #define LIBVCS_SOCKET_H
 
-#include <netlink/attr.h>
 #include <netlink/msg.h>
 #include <netlink/netlink.h>
 
-#include "libvcs.h"
+#include "message.h"
 
 /* Size of the message buffers. The largest message (a view of 1024 nodes) takes 103 KiB. */
 #define VCSI_BUFFER_SIZE	(128 * 1024)
-
-typedef void (*vcsi_msg_fn)(const struct nlmsghdr *nlh, void *arg);
 
 /* The names of a generic netlink family and of its attributes. */
 struct vcsi_names {
@@ -52,13 +49,15 @@ struct vcsi_socket {
 	bool has_extack_msg;	/* the last error came with an extended ACK message */
 	bool overrun;		/* the receive buffer has overflowed */
 	/* The callback for unsolicited messages. If it is NULL, they are dropped. */
-	vcsi_msg_fn notify_fn;
+	vcs_message_fn notify_fn;
 	void *arg;		/* passed to @notify_fn */
 	struct vcs_error error;
 };
 
 /* Open the socket. The caller must call vcsi_close() even on failure. */
 int vcsi_open(struct vcsi_socket *s, const struct vcsi_names *names);
+/* The same, and look up the family, which loads its module. */
+int vcsi_connect(struct vcsi_socket *s, const struct vcsi_names *names);
 void vcsi_close(struct vcsi_socket *s);
 /* Enlarge the receive buffer. With @force, try to exceed net.core.rmem_max. */
 void vcsi_grow_rcvbuf(struct vcsi_socket *s, bool force);
@@ -80,8 +79,10 @@ int vcsi_resolve_family(struct vcsi_socket *s, bool load);
 /* Like strerror(), but does not load translations. */
 const char *vcsi_strerror(int err);
 int vcsi_fail_nomem(struct vcs_error *e);
-int vcsi_fail(struct vcsi_socket *s, int err, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+int vcsi_fail(struct vcsi_socket *s, int err, const char *fmt, ...);
+/* Copy the error of @s to @e, which may be NULL, and return @ret. */
+int vcsi_export_error(const struct vcsi_socket *s, struct vcs_error *e, int ret);
 
 /* Start a new message, discarding the previous one. */
 void vcsi_begin(struct vcsi_socket *s, int cmd);
@@ -100,7 +101,7 @@ void vcsi_set_dump_flag(struct vcsi_socket *s);
  */
 void vcsi_batch_add(struct vcsi_socket *s);
 /* Send the message and pass each reply to @fn, which may be NULL. */
-int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg);
+int vcsi_call(struct vcsi_socket *s, vcs_message_fn fn, void *arg);
 /* Zero the payload of the current message. */
 void vcsi_wipe_tx(struct vcsi_socket *s);
 /*
@@ -108,15 +109,7 @@ void vcsi_wipe_tx(struct vcsi_socket *s);
  */
 int vcsi_receive(struct vcsi_socket *s);
 
-/* Parse the attributes of a message. Returns -EPROTO if it is malformed. */
-int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max);
-/* Return the value of @attr, or 0 if @attr is missing or has the wrong length. */
-uint32_t vcsi_get_u32(const struct nlattr *attr);
-uint64_t vcsi_get_u64(const struct nlattr *attr);
-
 /* Add an IP address attribute, unless the address family is unset. */
 void vcsi_put_address(struct vcsi_socket *s, int type, const struct sockaddr_storage *addr);
-/* Return the IP address in @attr, or a zeroed address if @attr is missing or malformed. */
-struct sockaddr_storage vcsi_get_address(const struct nlattr *attr);
 
 #endif

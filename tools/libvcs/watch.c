@@ -20,26 +20,16 @@ struct vcs_watch {
 	bool unregistered;		/* the family was unregistered during this dispatch */
 };
 
-static void watch_parse_notification(const struct nlmsghdr *nlh, void *arg)
+static void watch_parse_notification(const struct vcs_message *msg, void *arg)
 {
-	struct nlattr *attrs[CTRL_ATTR_MAX + 1];
 	struct vcs_watch *watch = arg;
-	const struct nlattr *name;
 
-	if (vcsi_parse(nlh, attrs, CTRL_ATTR_MAX))
-		return;
-	name = attrs[CTRL_ATTR_FAMILY_NAME];
-	if (!name || nla_strcmp(name, watch->names.family))
+	if (strcmp(vcsi_string(msg, CTRL_ATTR_FAMILY_NAME), watch->names.family))
 		return;
 	watch->notified = true;
-	if (((struct genlmsghdr *)nlmsg_data(nlh))->cmd == CTRL_CMD_DELFAMILY)
-		watch->unregistered = true;
+	watch->unregistered |= msg->cmd == CTRL_CMD_DELFAMILY;
 }
 
-/*
- * Look up the netlink family ID, and store it in @watch->family. If the module is not loaded, store
- * 0.
- */
 static int watch_resolve_family(struct vcs_watch *watch)
 {
 	int ret;
@@ -62,11 +52,8 @@ static int watch_init(struct vcs_watch *watch, const char *family)
 
 	watch->names.family = "nlctrl";
 	watch->names.missing_text = "netlink family not found";
-	ret = vcsi_open(s, &watch->names);
-	if (!ret)
-		ret = vcsi_resolve_group(s, "notify");
-	if (!ret)
-		ret = vcsi_join_group(s, "notify", s->group_id);
+	ret = vcsi_open(s, &watch->names) ?: vcsi_resolve_group(s, "notify") ?:
+	      vcsi_join_group(s, "notify", s->group_id);
 	if (ret)
 		return ret;
 	watch->names.family = family;
@@ -91,8 +78,7 @@ int vcs_watch_open(struct vcs_watch **watch, const char *family, struct vcs_erro
 	if (!ret && strcmp(family, known))
 		ret = vcsi_fail(&new->socket, EINVAL, "not a VCS netlink family");
 	if (ret) {
-		if (e)
-			*e = new->socket.error;
+		vcsi_export_error(&new->socket, e, ret);
 		vcs_watch_close(new);
 		return ret;
 	}
