@@ -8,7 +8,8 @@
 #include <poll.h>
 #include <stdint.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/param.h>
+#include "lib/sys/cleanup.h"
 #include "lib/sys/clock.h"
 #include "tcp_probe.h"
 
@@ -31,12 +32,9 @@ struct prober {
 	struct reach_node *nodes;
 	size_t nr;
 	int raw_fd;
-	int port_fd;			/* a bound socket that reserves @port */
-	uint16_t port;			/* source port of the SYNs, in network byte order */
 	uint32_t nonce;			/* identifies loss probes and their replies */
 	uint64_t replies[REACH_MAX];	/* bitmap of the loss probes that each node replied to */
-	void (*on_packet)(struct prober *prober, const struct sockaddr_storage *from,
-			  const struct tcphdr *header, size_t len);
+	void (*on_packet)(struct prober *prober, size_t node, const struct tcphdr *header);
 };
 
 /* Returns a pointer to the port, which is at the same offset for IPv4 and IPv6. */
@@ -101,16 +99,6 @@ static void send_segment(const struct prober *prober, size_t i, struct tcphdr he
 
 /* Receiving */
 
-static void record_syn_reply(struct prober *prober, const struct sockaddr_storage *from,
-			     const struct tcphdr *header, size_t len)
-{
-	if (len < sizeof(*header) || header->th_sport != htons(REACH_PORT) ||
-	    !(header->th_flags & TH_ACK) || !(header->th_flags & (TH_SYN | TH_RST)))
-		return;
-	for (size_t i = 0; i < prober->nr; i++)
-		prober->nodes[i].responds |= ip_address_equal(&prober->nodes[i].addr, from);
-}
-
 static void receive_packets(struct prober *prober)
 {
 	union {
@@ -118,44 +106,28 @@ static void receive_packets(struct prober *prober)
 		struct tcphdr tcp;
 		unsigned char bytes[256];
 	} packet;
-	struct sockaddr_storage from = { 0 };
-	socklen_t from_len = sizeof(from);
-	size_t skip = 0;
-	ssize_t len;
+	struct sockaddr_storage from = {};
 
 	/* Limit the number of packets read, so that a flood cannot delay the probe's timeout. */
 	for (int budget = 4096; budget; budget--) {
-		len = recvfrom(prober->raw_fd, &packet, sizeof(packet), MSG_DONTWAIT,
-			       (struct sockaddr *)&from, &from_len);
+		ssize_t len = recvfrom(prober->raw_fd, &packet, sizeof(packet), MSG_DONTWAIT,
+				       (struct sockaddr *)&from, &(socklen_t){ sizeof(from) });
+
 		if (len <= 0)
 			break;
-		if (from.ss_family == AF_INET)
-			skip = packet.ip.ihl * 4;
-		if ((size_t)len > skip)
-			prober->on_packet(prober, &from, (void *)(packet.bytes + skip), len - skip);
-		from_len = sizeof(from);
+
+		size_t skip = from.ss_family == AF_INET ? packet.ip.ihl * 4 : 0;
+
+		for (size_t i = 0; i < prober->nr && (size_t)len >= skip + sizeof(packet.tcp); i++)
+			if (ip_address_equal(&prober->nodes[i].addr, &from))
+				prober->on_packet(prober, i, (void *)(packet.bytes + skip));
 	}
 }
 
 /* Socket setup */
 
-static int bind_source_port(struct prober *prober)
-{
-	struct sockaddr_storage addr = *prober->from;
-	socklen_t len = sizeof(addr);
-	int fd = socket(addr.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-	prober->port_fd = fd;
-	*sockaddr_port_ptr(&addr) = 0;
-	if (fd < 0 || bind(fd, (struct sockaddr *)&addr, len) ||
-	    getsockname(fd, (struct sockaddr *)&addr, &len))
-		return -errno;
-	prober->port = *sockaddr_port_ptr(&addr);
-	return 0;
-}
-
 /* Filters the socket to @count local ports, which start at @first. */
-static int attach_port_filter(const struct prober *prober, uint16_t first, uint16_t count)
+static bool attach_port_filter(const struct prober *prober, uint16_t first, uint16_t count)
 {
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* X = length of the IPv4 header */
@@ -169,40 +141,39 @@ static int attach_port_filter(const struct prober *prober, uint16_t first, uint1
 
 	if (prober->from->ss_family == AF_INET6)
 		code[0] = (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0);
-	return setsockopt(prober->raw_fd, SOL_SOCKET, SO_ATTACH_FILTER, &program,
-			  sizeof(program)) ? -errno : 0;
+	return !setsockopt(prober->raw_fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
 }
 
-static int open_raw_socket(struct prober *prober)
+/* Returns a socket that is bound to the address of @from, or -1. */
+static int open_bound_socket(const struct sockaddr_storage *from, int type)
 {
-	struct sockaddr_storage addr = *prober->from;
+	autoclose int fd = socket(from->ss_family, type | SOCK_CLOEXEC, IPPROTO_TCP);
+	struct sockaddr_storage addr = *from;
 	int at = offsetof(struct tcphdr, th_sum);
 
-	prober->raw_fd = socket(addr.ss_family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP);
 	*sockaddr_port_ptr(&addr) = 0;
-	if (prober->raw_fd < 0 || bind(prober->raw_fd, (struct sockaddr *)&addr, sizeof(addr)))
-		return -errno;
-	if (addr.ss_family == AF_INET6 &&
-	    setsockopt(prober->raw_fd, IPPROTO_IPV6, IPV6_CHECKSUM, &at, sizeof(at)))
-		return -errno;
-	return 0;
+	if (fd < 0 || bind(fd, (struct sockaddr *)&addr, sizeof(addr)) ||
+	    (type == SOCK_RAW && addr.ss_family == AF_INET6 &&
+	     setsockopt(fd, IPPROTO_IPV6, IPV6_CHECKSUM, &at, sizeof(at))))
+		return -1;
+	return take_fd(fd);
 }
 
-static void prober_close(const struct prober *prober)
+/* Reachability */
+
+static void record_syn_reply(struct prober *prober, size_t node, const struct tcphdr *header)
 {
-	if (prober->raw_fd >= 0)
-		close(prober->raw_fd);
-	if (prober->port_fd >= 0)
-		close(prober->port_fd);
+	if (header->th_sport == htons(REACH_PORT) && (header->th_flags & TH_ACK) &&
+	    (header->th_flags & (TH_SYN | TH_RST)))
+		prober->nodes[node].responds = true;
 }
 
-static bool all_node_probes_are_done(const struct prober *prober)
+static bool all_nodes_respond(const struct prober *prober)
 {
-	size_t i;
-
-	for (i = 0; i < prober->nr && prober->nodes[i].responds; i++)
-		;
-	return i == prober->nr;
+	for (size_t i = 0; i < prober->nr; i++)
+		if (!prober->nodes[i].responds)
+			return false;
+	return true;
 }
 
 /*
@@ -218,62 +189,53 @@ static void await_syn_replies(struct prober *prober, unsigned int ms)
 		poll(&fd, 1, until - now);
 		now = now_ms();
 		receive_packets(prober);
-	} while (now < until && !all_node_probes_are_done(prober));
+	} while (now < until && !all_nodes_respond(prober));
 }
 
 int tcp_probe_reachability(const struct sockaddr_storage *from, struct reach_node *nodes,
 			   size_t nr, unsigned int ms)
 {
+	autoclose int raw_fd = open_bound_socket(from, SOCK_RAW);
+	/* This socket only reserves the source port of the SYNs. */
+	autoclose int port_fd = raw_fd < 0 ? -1 : open_bound_socket(from, SOCK_STREAM);
 	struct prober prober = {
-		.from = from,
-		.nodes = nodes,
-		.nr = nr < REACH_MAX ? nr : REACH_MAX,
-		.raw_fd = -1,
-		.port_fd = -1,
-		.on_packet = record_syn_reply,
+		from, nodes, MIN(nr, REACH_MAX), raw_fd, .on_packet = record_syn_reply,
 	};
-	unsigned int wait = RETRY_MIN_MS;
-	int err = open_raw_socket(&prober) ?: bind_source_port(&prober) ?:
-		  attach_port_filter(&prober, ntohs(prober.port), 1);
-	size_t i;
+	struct sockaddr_storage source;
 
-	for (i = 0; i < prober.nr; i++)
+	for (size_t i = 0; i < prober.nr; i++)
 		nodes[i].responds = ip_address_equal(&nodes[i].addr, from);
+	if (port_fd < 0 ||
+	    getsockname(port_fd, (struct sockaddr *)&source, &(socklen_t){ sizeof(source) }) ||
+	    !attach_port_filter(&prober, ntohs(*sockaddr_port_ptr(&source)), 1))
+		return -errno;
 	/*
 	 * Subtract each poll timeout from @ms instead of measuring the elapsed time, so that
 	 * scheduling delays do not reduce the number of probes.
 	 */
-	while (!err && ms && !all_node_probes_are_done(&prober)) {
-		for (i = 0; i < prober.nr; i++)
+	for (unsigned int wait = RETRY_MIN_MS; ms && !all_nodes_respond(&prober);
+	     wait = MIN(2 * wait, RETRY_MAX_MS)) {
+		for (size_t i = 0; i < prober.nr; i++)
 			if (!nodes[i].responds)
 				send_segment(&prober, i, (struct tcphdr){
-					.th_sport = prober.port,
+					.th_sport = *sockaddr_port_ptr(&source),
 					.th_seq = (uint32_t)now_ms(),
 					.th_flags = TH_SYN,
 				});
-		wait = wait < ms ? wait : ms;
-		await_syn_replies(&prober, wait);
-		ms -= wait;
-		wait = 2 * wait < RETRY_MAX_MS ? 2 * wait : RETRY_MAX_MS;
+		await_syn_replies(&prober, MIN(wait, ms));
+		ms -= MIN(wait, ms);
 	}
-	prober_close(&prober);
-	return err;
+	return 0;
 }
 
 /* Packet loss */
 
-static void record_loss_probe_reply(struct prober *prober, const struct sockaddr_storage *from,
-				    const struct tcphdr *header, size_t len)
+static void record_loss_probe_reply(struct prober *prober, size_t node, const struct tcphdr *header)
 {
-	unsigned int probe;
+	unsigned int probe = ntohs(header->th_dport) - LOSS_PORT;
 
-	if (len < sizeof(*header) || !(header->th_flags & TH_RST) ||
-	    header->th_seq != prober->nonce)
-		return;
-	probe = ntohs(header->th_dport) - LOSS_PORT;
-	for (size_t i = 0; i < prober->nr && probe < LOSS_PROBES; i++)
-		if (ip_address_equal(&prober->nodes[i].addr, from))
-			prober->replies[i] |= 1ull << probe;
+	if ((header->th_flags & TH_RST) && header->th_seq == prober->nonce && probe < LOSS_PROBES)
+		prober->replies[node] |= 1ull << probe;
 }
 
 static bool any_probe_is_unanswered(const struct prober *prober, uint64_t probes,
@@ -316,16 +278,13 @@ static int loss_percent(uint64_t replies)
 void tcp_probe_packet_loss(const struct sockaddr_storage *from, struct reach_node *nodes,
 			   size_t nr, unsigned int late_ms)
 {
+	autoclose int raw_fd = open_bound_socket(from, SOCK_RAW);
 	struct prober prober = {
-		.from = from,
-		.nodes = nodes,
-		.nr = nr < REACH_MAX ? nr : REACH_MAX,
-		.port_fd = -1,
-		.nonce = htonl(now_ms()),
-		.on_packet = record_loss_probe_reply,
+		from, nodes, MIN(nr, REACH_MAX), raw_fd,
+		.nonce = htonl(now_ms()), .on_packet = record_loss_probe_reply,
 	};
 
-	if (!open_raw_socket(&prober) && !attach_port_filter(&prober, LOSS_PORT, LOSS_PROBES)) {
+	if (raw_fd >= 0 && attach_port_filter(&prober, LOSS_PORT, LOSS_PROBES)) {
 		for (unsigned int probe = 0; probe < LOSS_PROBES; probe++) {
 			for (size_t i = 0; i < prober.nr; i++)
 				send_segment(&prober, i, (struct tcphdr){
@@ -340,5 +299,4 @@ void tcp_probe_packet_loss(const struct sockaddr_storage *from, struct reach_nod
 	}
 	for (size_t i = 0; i < prober.nr; i++)
 		nodes[i].loss = loss_percent(prober.replies[i]);
-	prober_close(&prober);
 }

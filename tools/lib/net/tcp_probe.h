@@ -6,7 +6,6 @@
 #ifndef LIB_TCP_PROBE_H
 #define LIB_TCP_PROBE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
 #include <linux/vcs.h>
