@@ -5,8 +5,6 @@
 
 #include "vcsctl.h"
 
-#define GUEST_POLL_US	100000
-
 /* Add each member that is not running vcs-guestd to @guest_list, as an unavailable host. */
 void guest_list_add_missing_hosts(struct vcsctl *ctl, json_t *guest_list);
 /* Add the host names to @guest_list, and expand the node references in the list's messages. */

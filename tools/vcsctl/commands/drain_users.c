@@ -5,22 +5,19 @@
  * unmount fails, so the unmounts can be undone.
  */
 #include <fcntl.h>
-#include <glob.h>
 #include <libmount.h>
 #include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <unistd.h>
 #include "lib/cluster/dlm_group.h"
+#include "lib/cluster/guestd_client.h"
+#include "lib/disk/gfs2_mounts.h"
 #include "lib/fence/distrust.h"
 #include "lib/fence/record.h"
 #include "lib/sys/file.h"
-#include "lib/disk/gfs2_mounts.h"
-#include "lib/cluster/guestd_client.h"
 #include "lib/sys/text.h"
+#include "vcsctl/model/query.h"
+#include "vcsctl/vcsctl.h"
 #include "drain.h"
 
 struct held_mount {
@@ -29,10 +26,10 @@ struct held_mount {
 	int clone;	/* a detached copy, which keeps the filesystem mounted */
 };
 
-struct held_mounts {
-	struct held_mount *at;
-	size_t nr;
-};
+struct held_mounts LIST_OF(struct held_mount);
+
+DEFINE_RELEASE(struct libmnt_table *, mnt_unref_table)
+DEFINE_RELEASE(struct libmnt_iter *, mnt_free_iter)
 
 static bool mount_is_of_device(const struct gfs2_mount *mount, void *dev)
 {
@@ -40,95 +37,73 @@ static bool mount_is_of_device(const struct gfs2_mount *mount, void *dev)
 }
 
 /* True for a listener that ends by itself or through the steps of the drain. */
-static bool listener_ends_in_drain(const char *cluster, const json_t *listener)
+static bool listener_ends_in_drain(const char *cluster, const struct listener_info *listener)
 {
-	const char *name = vcs_json_str(listener, "listener");
-	const char *lockspace = dlm_group_lockspace_name(name);
-	char path[PATH_MAX];
+	const char *name = listener->name, *lockspace = dlm_group_lockspace_name(name);
 	dev_t dev;
 
 	if (!lockspace)
-		return !strcmp(vcs_json_str(listener, "level"), "observer") ||
-		       !strcmp(name, DLM_PEERS_GROUP) ||
+		return listener->level == VCS_LEVEL_OBSERVER || !strcmp(name, DLM_PEERS_GROUP) ||
 		       !strcmp(name, GUESTD_GROUP) || !strcmp(name, DRAIN_LOCK) ||
 		       starts_with(name, DISTRUST_GROUP_PREFIX) ||
 		       starts_with(name, FENCE_RECORD_GROUP_PREFIX);
-	snprintf(path, sizeof(path), "/sys/fs/gfs2/%s:%s/id", cluster, lockspace);
+
+	autofree char *path = format("/sys/fs/gfs2/%s:%s/id", cluster, lockspace);
+
 	return file_read_devno(&dev, path) && gfs2_mounts_find(mount_is_of_device, &dev);
 }
 
-static bool report_listeners(struct vcsctl *ctl, const char *cluster)
+static bool report_listeners(struct vcsctl *ctl)
 {
-	struct vcs_error e;
-	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
+	autofree struct listener_list listeners = query_listeners(ctl, ctl->cluster,
+								  &(struct vcs_error){});
 	bool found = false;
-	size_t i;
 
-	json_array_foreach(listeners, i, listener) {
-		const char *name = vcs_json_str(listener, "listener");
-
-		if (listener_ends_in_drain(cluster, listener))
+	for_each(listener, listeners) {
+		if (listener_ends_in_drain(ctl->cluster, listener))
 			continue;
-		if (dlm_group_lockspace_name(name))
-			fprintf(stderr,
-				"%s: this lockspace belongs to lvmlockd, to another program, or to a mount that is not visible here\n",
-				name);
-		else
-			fprintf(stderr, "%s: a service, such as \"vcsctl run\", is in this group\n",
-				name);
+		fprintf(stderr, "%s: %s\n", listener->name, dlm_group_lockspace_name(listener->name) ?
+			"this lockspace belongs to lvmlockd, to another program, or to a mount that is not visible here" :
+			"a service, such as \"vcsctl run\", is in this group");
 		found = true;
 	}
-	json_decref(listeners);
 	return found;
-}
-
-/* Look at the name first, because stat() would hang on an unrelated NFS mount that is down. */
-static bool link_leads_into_mount(const char *link, const struct gfs2_mount *mount)
-{
-	char target[PATH_MAX] = "";
-	struct stat st;
-
-	return readlink(link, target, sizeof(target) - 1) > 0 && starts_with(target, mount->path) &&
-	       !stat(link, &st) && st.st_dev == mount->dev;
 }
 
 static bool process_has_file_on(const char *process, const struct gfs2_mount *mount)
 {
-	char pattern[PATH_MAX];
-	glob_t links = {};
-	bool found = false;
+	for_each_file(link, "%s/{cwd,root,exe,fd/*,map_files/*}", process) {
+		char target[PATH_MAX] = "";
+		struct stat st;
 
-	snprintf(pattern, sizeof(pattern), "%s/{cwd,root,exe,fd/*,map_files/*}", process);
-	glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &links);
-	for (size_t i = 0; !found && i < links.gl_pathc; i++)
-		found = link_leads_into_mount(links.gl_pathv[i], mount);
-	globfree(&links);
-	return found;
+		/* Look at the name first: stat() would hang on an NFS mount that is down. */
+		if (readlink(link, target, sizeof(target) - 1) > 0 &&
+		    starts_with(target, mount->path) && !stat(link, &st) && st.st_dev == mount->dev)
+			return true;
+	}
+	return false;
 }
 
 /* True if @process has the filesystem mounted in a namespace that no unmount propagates to. */
 static bool process_has_private_copy_of(const char *process, const struct gfs2_mount *mount)
 {
-	char path[PATH_MAX];
+	autofree char *namespace = format("%s/ns/mnt", process);
+	autofree char *mountinfo = format("%s/mountinfo", process);
 	struct stat own, other;
-	struct libmnt_table *table;
-	struct libmnt_iter *iter;
 	struct libmnt_fs *fs;
 	unsigned long flags;
-	bool found = false;
 
-	snprintf(path, sizeof(path), "%s/ns/mnt", process);
-	if (stat("/proc/self/ns/mnt", &own) || stat(path, &other) || own.st_ino == other.st_ino)
+	if (stat("/proc/self/ns/mnt", &own) || stat(namespace, &other) || own.st_ino == other.st_ino)
 		return false;
-	snprintf(path, sizeof(path), "%s/mountinfo", process);
-	table = mnt_new_table_from_file(path);
-	iter = mnt_new_iter(MNT_ITER_FORWARD);
-	while (!found && table && iter && !mnt_table_next_fs(table, iter, &fs))
-		found = mnt_fs_get_devno(fs) == mount->dev && !mnt_fs_get_propagation(fs, &flags) &&
-			!(flags & (MS_SHARED | MS_SLAVE));
-	mnt_free_iter(iter);
-	mnt_unref_table(table);
-	return found;
+
+	auto_release(mnt_unref_table) struct libmnt_table *table = mnt_new_table_from_file(mountinfo);
+	auto_release(mnt_free_iter) struct libmnt_iter *iter = mnt_new_iter(MNT_ITER_FORWARD);
+
+	while (table && iter && !mnt_table_next_fs(table, iter, &fs))
+		if (mnt_fs_get_devno(fs) == mount->dev && !mnt_fs_get_propagation(fs, &flags) &&
+		    !(flags & (MS_SHARED | MS_SLAVE)))
+			return true;
+	return false;
 }
 
 /* vcs-guestd moves the managed guests, and refuses the drain if any other guest uses GFS2. */
@@ -138,14 +113,13 @@ static bool process_serves_guests(const char *name)
 		"qemu", "kvm", "swtpm", "virt", "libvirt", "vcs-guestd",
 	};
 
-	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++)
-		if (starts_with(name, prefixes[i]))
+	for_each_of(prefix, prefixes)
+		if (starts_with(name, *prefix))
 			return true;
 	return false;
 }
 
 struct process_scan {
-	glob_t processes;
 	bool has_guestd;
 	bool found;
 };
@@ -154,8 +128,8 @@ static bool report_processes(const struct gfs2_mount *mount, void *arg)
 {
 	struct process_scan *scan = arg;
 
-	for (size_t i = 0; i < scan->processes.gl_pathc; i++) {
-		const char *process = scan->processes.gl_pathv[i], *use;
+	for_each_file(process, "/proc/[0-9]*") {
+		const char *use;
 		char name[32];
 
 		file_read_line(name, sizeof(name), "%s/comm", process);
@@ -174,14 +148,12 @@ static bool report_processes(const struct gfs2_mount *mount, void *arg)
 	return false;
 }
 
-int drain_check_users(struct vcsctl *ctl, const char *cluster, bool has_guestd)
+int drain_check_users(struct vcsctl *ctl, bool has_guestd)
 {
 	struct process_scan scan = { .has_guestd = has_guestd };
 
-	glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &scan.processes);
 	gfs2_mounts_find(report_processes, &scan);
-	globfree(&scan.processes);
-	if (report_listeners(ctl, cluster) || scan.found)
+	if (report_listeners(ctl) || scan.found)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "not drained: stop the users that are listed above, and run this command again");
 	return VCSCTL_OK;
@@ -190,24 +162,13 @@ int drain_check_users(struct vcsctl *ctl, const char *cluster, bool has_guestd)
 /* Returns true, which ends the search, after reporting an error. */
 static bool hold_mount(const struct gfs2_mount *mount, void *arg)
 {
+	int clone = open_tree(AT_FDCWD, mount->path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
 	struct held_mounts *held = arg;
-	struct held_mount new = {
-		.path = strdup(mount->path),
-		.dev = mount->dev,
-		.clone = open_tree(AT_FDCWD, mount->path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC),
-	};
-	struct held_mount *at = new.path && new.clone >= 0 ?
-				reallocarray(held->at, held->nr + 1, sizeof(new)) : NULL;
 
-	if (!at) {
-		vcsctl_fail(VCSCTL_ERROR, "not drained: cannot prepare to unmount %s: %m",
-			    mount->path);
-		free(new.path);
-		close(new.clone);
-		return true;
-	}
-	held->at = at;
-	held->at[held->nr++] = new;
+	if (clone < 0)
+		return vcsctl_fail(VCSCTL_ERROR, "not drained: cannot prepare to unmount %s: %m",
+				   mount->path);
+	*list_add(*held) = (struct held_mount){ copy_string(mount->path), mount->dev, clone };
 	return false;
 }
 
@@ -220,7 +181,7 @@ static bool mount_is_original_of(const struct gfs2_mount *mount, void *arg)
 
 int drain_unmount(void)
 {
-	struct held_mounts held = {};
+	autofree struct held_mounts held = {};
 	int ret = VCSCTL_OK;
 
 	if (gfs2_mounts_find(hold_mount, &held))
@@ -228,9 +189,7 @@ int drain_unmount(void)
 	else if (system("umount -a -t gfs2"))
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "not drained: GFS2 is still in use; look for a guest, a loop device, an NFS export or a mount inside the filesystem");
-	for (size_t i = 0; i < held.nr; i++) {
-		struct held_mount *mount = &held.at[i];
-
+	for_each(mount, held) {
 		if (ret && !gfs2_mounts_find(mount_is_original_of, mount) &&
 		    move_mount(mount->clone, "", AT_FDCWD, mount->path, MOVE_MOUNT_F_EMPTY_PATH))
 			vcsctl_fail(VCSCTL_ERROR, "cannot mount %s again: %m", mount->path);
@@ -238,6 +197,5 @@ int drain_unmount(void)
 		close(mount->clone);
 		free(mount->path);
 	}
-	free(held.at);
 	return ret;
 }
