@@ -94,12 +94,11 @@ static void hide_syslog_if_device_has_secrets(const struct device *device)
 static void agent_exec_in_child(const struct agent *agent, int in, int out, pid_t daemon)
 {
 	const struct device *device = agent->call.device;
-	static const struct subreaper subreaper = { .name = "fence-subreaper" };
 	char *const argv[] = { device->agent, NULL };
 	char reason[CONFIG_ERROR_MAX];
 
 	if (dup2(in, 0) != 0 || dup2(agent->reply_fd >= 0 ? agent->reply_fd : out, 1) != 1 ||
-	    dup2(out, 2) != 2 || chdir("/") || subreaper_fork(daemon, &subreaper)) {
+	    dup2(out, 2) != 2 || chdir("/") || subreaper_fork(daemon, "fence-subreaper")) {
 		dprintf(2, "cannot run %s: %s\n", device->agent, strerror(errno));
 	} else if (!device_files_writable_only_by_root(device, reason, sizeof(reason))) {
 		dprintf(2, "refusing to run: %s\n", reason);

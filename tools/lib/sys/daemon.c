@@ -18,7 +18,6 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <systemd/sd-daemon.h>
-#include "clock.h"
 #include "daemon.h"
 #include "file.h"
 
@@ -99,16 +98,6 @@ bool fd_is_journal(int fd)
 	return !strcmp(stream, name);
 }
 
-void daemon_init(const char *name, bool foreground)
-{
-	/* If stderr is connected to the journal, logging to it would duplicate each message. */
-	bool terminal = foreground && !fd_is_journal(STDERR_FILENO);
-
-	if (!foreground && daemon(0, 0))
-		err(1, "daemon");
-	log_open(name, LOG_SOCKET, terminal);
-}
-
 void daemon_protect_from_starvation(void)
 {
 	if (!file_write_value("-1000", "/proc/self/oom_score_adj"))
@@ -180,17 +169,6 @@ static bool notify_without_blocking(const char *text)
 	return false;
 }
 
-void notify_systemd_watchdog(uint64_t now_ms)
-{
-	static uint64_t next_ms;
-	uint64_t limit_us;
-
-	if (now_ms < next_ms || sd_watchdog_enabled(0, &limit_us) <= 0)
-		return;
-	next_ms = now_ms + limit_us / 6000;
-	notify_without_blocking("WATCHDOG=1");
-}
-
 /* A failure is not logged, because systemd itself reports a missed keep-alive. */
 static void send_keepalive(struct watch *timer)
 {
@@ -231,15 +209,27 @@ static void on_signal(struct watch *watch)
 	}
 }
 
+static void detach_and_protect(void)
+{
+	/* If stderr is connected to the journal, logging to it would duplicate each message. */
+	bool terminal = in_foreground && !fd_is_journal(STDERR_FILENO);
+
+	if (!in_foreground && daemon(0, 0))
+		err(1, "daemon");
+	log_open(self->name, LOG_SOCKET, terminal);
+	daemon_protect_from_starvation();
+}
+
 struct loop *daemon_start(void)
 {
 	static struct watch signals, keepalive;
+	/* A SIGHUP must not end the daemon while it locks its memory. */
+	int fd = daemon_open_signalfd(true);
 
-	daemon_init(self->name, in_foreground);
+	detach_and_protect();
 	loop = loop_new();
-	loop_watch(loop, &signals, daemon_open_signalfd(true), on_signal);
+	loop_watch(loop, &signals, fd, on_signal);
 	send_keepalive(&keepalive);
-	daemon_protect_from_starvation();
 	return loop;
 }
 
@@ -258,8 +248,7 @@ bool daemon_start_thread(void *(*run)(void *arg), void *arg)
 
 int daemon_start_without_loop(void)
 {
-	daemon_init(self->name, in_foreground);
-	daemon_protect_from_starvation();
+	detach_and_protect();
 	return daemon_open_signalfd(false);
 }
 

@@ -12,7 +12,6 @@
 #ifndef LIB_DAEMON_H
 #define LIB_DAEMON_H
 
-#include <syslog.h>
 #include "log.h"
 #include "loop.h"
 
@@ -65,12 +64,10 @@ void daemon_set_status(const char *fmt, ...);
 int daemon_run(void);
 void daemon_stop(int status);
 
-bool fd_is_journal(int fd);
-
-/* For the daemons that do not use daemon_start() yet. */
-void daemon_init(const char *name, bool foreground);
+/* Parts of daemon_start(). A forked child does not inherit the locking of its memory. */
 void daemon_protect_from_starvation(void);
+/* Blocks SIGINT, SIGTERM and, if @hangup, SIGHUP, and returns a signalfd. Ignores SIGPIPE. */
 int daemon_open_signalfd(bool hangup);
-void notify_systemd_watchdog(uint64_t now_ms);
+bool fd_is_journal(int fd);
 
 #endif

@@ -6,13 +6,13 @@
 #ifndef LIB_LOG_H
 #define LIB_LOG_H
 
-#include <stdbool.h>
+#include <syslog.h>
 
 #define LOG_SOCKET	"/dev/log"
 
 /* Logs to the syslog socket @path, and to stderr if @terminal is set. @name must stay valid. */
 void log_open(const char *name, const char *path, bool terminal);
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 void log_text(int priority, const char *fmt, ...);
 
 #endif

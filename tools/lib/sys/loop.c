@@ -70,17 +70,12 @@ static int on_fd_ready(sd_event_source *source, int, uint32_t, void *watch)
 	return on_timer_expired(source, 0, watch);
 }
 
-void loop_watch_events(struct loop *loop, struct watch *watch, int fd, uint32_t events,
-		       void (*ready)(struct watch *watch))
+void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch))
 {
 	watch->fd = fd;
 	watch->ready = ready;
-	exit_on_error(sd_event_add_io(loop->event, &watch->source, fd, events, on_fd_ready, watch));
-}
-
-void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch))
-{
-	loop_watch_events(loop, watch, fd, EPOLLIN, ready);
+	exit_on_error(sd_event_add_io(loop->event, &watch->source, fd, EPOLLIN, on_fd_ready,
+				      watch));
 }
 
 void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,

@@ -5,35 +5,28 @@
  * orphaned descendants, and scans /proc for the processes to kill.
  */
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
-#include <unistd.h>
+#include "file.h"
 #include "subreaper.h"
 
 /* Returns the parent PID of @pid, or 0 if the process does not exist. */
 static pid_t get_parent_pid(pid_t pid)
 {
-	char name[32], text[128] = "";
-	const char *end;
-	int fd, parent;
+	autoclose int fd = file_open(O_RDONLY, "/proc/%d/stat", pid);
+	char text[128] = "";
+	int parent;
 
-	snprintf(name, sizeof(name), "/proc/%d/stat", (int)pid);
-	fd = open(name, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
+	if (fd < 0 || read(fd, text, sizeof(text) - 1) < 0)
 		return 0;
-	if (read(fd, text, sizeof(text) - 1) < 0)
-		text[0] = '\0';
-	close(fd);
+
 	/* Skip the command name, which may contain any character. */
-	end = strrchr(text, ')');
+	const char *end = strrchr(text, ')');
+
 	return end && sscanf(end, ") %*c %d", &parent) == 1 ? parent : 0;
 }
 
@@ -50,18 +43,14 @@ static bool is_descendant_of_this_process(pid_t pid)
 static void kill_descendants(void)
 {
 	DIR *proc = opendir("/proc");
-	struct dirent *entry;
-	int pid, fd;
 
-	while (proc && (entry = readdir(proc))) {
-		pid = atoi(entry->d_name);
+	for (struct dirent *entry; proc && (entry = readdir(proc));) {
+		int pid = atoi(entry->d_name);
 		/* A pidfd ensures that the signal cannot hit a recycled PID. */
-		fd = pid > 0 ? pidfd_open(pid, 0) : -1;
-		if (fd < 0)
-			continue;
-		if (is_descendant_of_this_process(pid))
+		autoclose int fd = pid > 0 ? pidfd_open(pid, 0) : -1;
+
+		if (fd >= 0 && is_descendant_of_this_process(pid))
 			pidfd_send_signal(fd, SIGKILL, NULL, 0);
-		close(fd);
 	}
 	if (proc)
 		closedir(proc);
@@ -99,14 +88,7 @@ void subreaper_kill_all(void)
 	while (wait(NULL) > 0);
 }
 
-static _Noreturn void kill_command_and_exit(pid_t command)
-{
-	kill_command_tree(command);
-	subreaper_kill_all();
-	_exit(0);
-}
-
-static _Noreturn void exit_with_command_status(const siginfo_t *info)
+[[noreturn]] static void exit_with_command_status(const siginfo_t *info)
 {
 	sigset_t set;
 
@@ -123,7 +105,7 @@ static _Noreturn void exit_with_command_status(const siginfo_t *info)
 	_exit(EXIT_FAILURE);
 }
 
-static _Noreturn void supervise_command(pid_t command, pid_t parent_pid, const sigset_t *all)
+[[noreturn]] static void supervise_command(pid_t command, pid_t parent_pid, const sigset_t *all)
 {
 	bool killed = false;
 	siginfo_t info;
@@ -131,8 +113,11 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid, const s
 
 	while (!reap_orphans_and_poll_command(command, &info)) {
 		sig = sigwaitinfo(all, NULL);
-		if (getppid() != parent_pid)
-			kill_command_and_exit(command);
+		if (getppid() != parent_pid) {
+			kill_command_tree(command);
+			subreaper_kill_all();
+			_exit(0);
+		}
 		if (sig == SUBREAPER_SIGKILL)
 			kill_command_tree(command);
 		else if (sig == SIGTERM)
@@ -174,7 +159,7 @@ static int setup_command_process(pid_t subreaper_pid, int alive)
 	return 0;
 }
 
-int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
+int subreaper_fork(pid_t parent_pid, const char *name)
 {
 	pid_t self = getpid(), command;
 	sigset_t all;
@@ -200,7 +185,7 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 	 * Rename the subreaper, so that it survives a "killall" of the parent's name. Lock the
 	 * subreaper's memory, because swapping would delay killing the command.
 	 */
-	prctl(PR_SET_NAME, subreaper->name);
+	prctl(PR_SET_NAME, name);
 	mlockall(MCL_CURRENT);
 	supervise_command(command, parent_pid, &all);
 }

@@ -16,17 +16,13 @@
  */
 #define SUBREAPER_SIGKILL	SIGUSR1
 
-struct subreaper {
-	/* The process name of the subreaper, which must differ from the name of the parent. */
-	const char *name;
-};
-
 /*
  * Turns the calling process, a child of @parent_pid, into a subreaper, and forks the process for
  * the command. Returns 0 in the command's process, which is a session leader. The subreaper never
- * returns: it exits with the command's status. On failure, returns -1 and sets errno.
+ * returns: it exits with the command's status. On failure, returns -1 and sets errno. @name, the
+ * process name of the subreaper, must differ from that of the parent.
  */
-int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper);
+[[nodiscard]] int subreaper_fork(pid_t parent_pid, const char *name);
 /* Kills and reaps all descendants of the calling process. */
 void subreaper_kill_all(void);
 

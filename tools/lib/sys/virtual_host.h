@@ -3,8 +3,6 @@
 #ifndef LIB_VIRTUAL_HOST_H
 #define LIB_VIRTUAL_HOST_H
 
-#include <stdbool.h>
-
 /*
  * Returns true if systemd-detect-virt reports a virtual machine. Sets @type to the output of that
  * program, or to "" if the program is not installed.
