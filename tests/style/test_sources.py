@@ -165,6 +165,7 @@ def checkpatch_for_c23():
     text, count = re.subn(r'^our \$Storage\s*= qr\{', lambda match: match[0] + DECLARATION_WORDS,
                           (scripts / 'checkpatch.pl').read_text(), flags=re.MULTILINE)
     assert count == 1
+    text = text.replace('our $typeC99Typedefs = qr{', r'our $typeC99Typedefs = qr{xml[A-Z]\w*|DIR|')
     for name, content in {'checkpatch.pl': text, **{
             name: (scripts / name).read_text()
             for name in ('spelling.txt', 'const_structs.checkpatch')}}.items():

@@ -112,7 +112,8 @@ static int view_fetch(struct vcs_listener *listener, struct vcs_view **view)
 
 	/* The dump has no generation, so check afterwards that the view is still current. */
 	vcsi_set_dump_flag(s);
-	ret = call_and_translate_errno(s, view_parse_member, &dump) ?: query_status(listener, &after);
+	ret = call_and_translate_errno(s, view_parse_member, &dump) ?:
+	      query_status(listener, &after);
 	if (ret)
 		return ret;
 	if (after.view.generation != before.view.generation ||

@@ -368,7 +368,8 @@ static void run_protocol_action(struct node *node, const struct cman_action *act
 		break;
 	case CMAN_ACT_SUSPECT:
 		/* Only the loss of the bridge matters. */
-		if (vcs_bridge_suspect(node->bridge, action->suspect.nodeid, action->suspect.suspect,
+		if (vcs_bridge_suspect(node->bridge, action->suspect.nodeid,
+				       action->suspect.suspect,
 				       cman_suspect_reason_text(action->suspect.reason)) == -EPERM)
 			node_schedule_bridge_reconnect(node, "SUSPECT");
 		break;

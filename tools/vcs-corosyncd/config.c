@@ -78,7 +78,8 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 
 	if (parse_numeric_option(opt, "nodeid=", &value))
 		return value == config->nodeid ||
-		       refuse(error, "nodeid=%u differs from corosync's node ID %u: omit the option",
+		       refuse(error,
+			      "nodeid=%u differs from corosync's node ID %u: omit the option",
 			      value, config->nodeid);
 	if (parse_numeric_option(opt, "fence_delay=", &value))
 		config->fence_delay_ms = value;

@@ -181,7 +181,8 @@ static void report_nodes_outside_ring(void)
 	if (cs.ring_reported || !cs.joined || !cs.nr_ring || !node_is_active(cs.node))
 		return;
 	cs.ring_reported = true;
-	node_report_peers_lost(cs.node, nodes_outside_ring(&cs.node->sm.config, cs.ring, cs.nr_ring));
+	node_report_peers_lost(cs.node,
+			       nodes_outside_ring(&cs.node->sm.config, cs.ring, cs.nr_ring));
 }
 
 static void report_all_peers_lost(void)
@@ -286,7 +287,8 @@ static bool connect_all(void)
 	quorum_callbacks_t quorum = { .quorum_notify_fn = on_quorum_change };
 	uint32_t type;
 
-	if (!connect_cpg() || !check_opened(quorum_initialize(&cs.quorum, &quorum, &type), &cs.quorum))
+	if (!connect_cpg() ||
+	    !check_opened(quorum_initialize(&cs.quorum, &quorum, &type), &cs.quorum))
 		return false;
 	if (type == QUORUM_FREE) {
 		log_error_once("no quorum provider: set quorum.provider to corosync_votequorum");

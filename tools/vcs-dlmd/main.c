@@ -2,9 +2,9 @@
 /*
  * vcs-dlmd: the checks that vcs_dlm runs before a mount, and the daemon that diagnoses stalls.
  *
- * Once a second, the daemon examines this node, reads the reports of the others, and writes its own.
- * vcs_dlm distributes the reports and keeps them, so the daemon is in no group, and has no state
- * that a successor would need (safety.rst, D1).
+ * Once a second, the daemon examines this node, reads the reports of the others, and writes its
+ * own. vcs_dlm distributes the reports and keeps them, so the daemon is in no group, and has no
+ * state that a successor would need (safety.rst, D1).
  */
 #include <fcntl.h>
 #include <limits.h>
@@ -137,7 +137,8 @@ static void consider_eviction(void)
 		if (victims & BIT(i))
 			members_request_fence(cluster,
 					      members_find(&members, survey.reports[i].nodeid),
-					      "its DLM connections on TCP port " REACH_PORT_TEXT " are stalled");
+					      "its DLM connections on TCP port " REACH_PORT_TEXT
+					      " are stalled");
 }
 
 /* Execute the installed program, which may be newer. Returns only if that has failed. */

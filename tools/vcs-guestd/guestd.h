@@ -29,7 +29,7 @@ struct job_context {
 };
 
 struct event {
-	enum : uint8_t {
+	enum event_kind : uint8_t {
 		EVENT_JOB_DONE,
 		EVENT_LIFECYCLE,	/* a domain was defined, or changed its state */
 		EVENT_STARTED,		/* a domain has finished starting */

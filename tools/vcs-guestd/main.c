@@ -199,7 +199,8 @@ static int work(void)
 	}
 
 	int wait_ms = node_run_pending_work(&node, now_ms(), time(NULL));
-	int err = done_seq ? vcs_listener_done(listener, (struct vcs_recovery_id){ done_seq }, 0) : 0;
+	struct vcs_recovery_id id = { done_seq };
+	int err = done_seq ? vcs_listener_done(listener, id, 0) : 0;
 
 	if (err != -ENOBUFS && err != -ENOMEM)
 		done_seq = 0;

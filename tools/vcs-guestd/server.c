@@ -64,7 +64,9 @@ void server_reply_with_job_result(struct node *node, const struct job_context *c
 
 static void add_guest(struct node *node, int client, const char *name, uint32_t prefer)
 {
-	struct job job = { .kind = JOB_ADD, .guest = { .host = node->self.nodeid, .prefer = prefer } };
+	struct job job = {
+		.kind = JOB_ADD, .guest = { .host = node->self.nodeid, .prefer = prefer },
+	};
 
 	strcpy(job.guest.name, name);
 	if (!node->has_list || node->self.draining)

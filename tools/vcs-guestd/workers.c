@@ -38,7 +38,8 @@ static void choose_data_address(struct job_context *ctx)
 	vcs_client_close(client);
 	if (self && target && nodes_share_link(self, target, ctx->link) &&
 	    target->state[ctx->link] != VCS_LINK_DOWN)
-		format_uri_address(ctx->data_address, link_addr_to_sockaddr(&target->addr[ctx->link]));
+		format_uri_address(ctx->data_address,
+				   link_addr_to_sockaddr(&target->addr[ctx->link]));
 	else
 		log_text(LOG_WARNING, "link %u to node %u is missing or down; using link 0",
 			 ctx->link, ctx->job.target);

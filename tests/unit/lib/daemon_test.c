@@ -105,7 +105,7 @@ static void sighup_reloads_and_sigterm_ends_the_loop(void **state)
 
 static int setup(void **state)
 {
-	static char *argv[] = { "test", "-fn", "alpha", "--slow", "--", "-operand", NULL };
+	static char *argv[7] = { "test", "-fn", "alpha", "--slow", "--", "-operand" };
 	static const struct daemon daemon = {
 		.name = "daemon_test",
 		.options = {

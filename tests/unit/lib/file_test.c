@@ -7,7 +7,7 @@
 #include "lib/sys/strbuf.h"
 #include "test.h"
 
-static char directory[] = "/tmp/file_test.XXXXXX";
+static char directory[sizeof("/tmp/file_test.XXXXXX")];
 
 static void create(const char *name, const char *text)
 {
@@ -73,5 +73,6 @@ int main(void)
 		cmocka_unit_test(an_overlong_path_does_not_name_its_prefix),
 	};
 
+	strcpy(directory, "/tmp/file_test.XXXXXX");
 	return !mkdtemp(directory) || cmocka_run_group_tests(tests, NULL, teardown);
 }

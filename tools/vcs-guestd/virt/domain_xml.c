@@ -251,7 +251,7 @@ bool disks_check_no_block_job(const char *xml, char *error)
 
 	return !target ||
 	       set_error(error,
-			 "a block job may have switched the guest to %s before its host failed: " SEE_STALE_DISKS,
+			 "a block job may have switched the guest to %s before its host failed: see \"Stale disks\" in guests.rst",
 			 target);
 }
 

@@ -56,7 +56,7 @@ static int on_domain_lifecycle(virConnectPtr, virDomainPtr domain, int event, in
  */
 static void on_definition_file_changed(int, int fd, int, void *)
 {
-	alignas(struct inotify_event) char buffer[4096];
+	[[gnu::aligned(8)]] char buffer[4096];
 	ssize_t len = read(fd, buffer, sizeof(buffer));
 
 	for (ssize_t at = 0; at < len;) {

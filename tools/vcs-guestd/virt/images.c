@@ -258,7 +258,7 @@ static bool check_dirent_for_overlay(struct search *search, const char *path, ch
 	if (!is_newer_file(&status, &search->image) || !is_overlay_of(path, &search->image))
 		return true;
 	return set_error(error,
-			 "%s is a newer overlay of disk %s, so the disk may be stale: " SEE_STALE_DISKS,
+			 "%s is a newer overlay of disk %s, so the disk may be stale: see \"Stale disks\" in guests.rst",
 			 path, search->path);
 }
 
@@ -315,7 +315,7 @@ static bool disk_check_not_stale(const struct shared_mounts *shared, xmlNode *di
 
 	if (backing)
 		return set_error(error,
-				 "disk %s is older than its backing file %s, so the disk may be stale: " SEE_STALE_DISKS,
+				 "disk %s is older than its backing file %s, so the disk may be stale: see \"Stale disks\" in guests.rst",
 				 path, backing);
 	if (!check_dir_for_overlays(&search, directory, error))
 		return false;

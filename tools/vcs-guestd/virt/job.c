@@ -335,7 +335,7 @@ static bool reject_stale_guest_file(struct worker *w, const char *file, const st
 	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
 	return set_error(w->error,
-			 "the guest's previous host did not save its current disk configuration or firmware state: bring that host back, or " SEE_STALE_DISKS);
+			 "the guest's previous host did not save its current disk configuration or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
 }
 
 static bool define_stopped_guest(struct worker *w, const char *xml, const char *file,
@@ -505,7 +505,9 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 	autofree char *uri = format("%s://%s/system", ctx->scheme, ctx->address);
 	/* Pass the address explicitly; otherwise libvirt would connect to the target's hostname. */
 	autofree char *data_uri = format("%s://%s", scheme, ctx->data_address);
-	virTypedParameter data = { VIR_MIGRATE_PARAM_URI, VIR_TYPED_PARAM_STRING, { .s = data_uri } };
+	virTypedParameter data = {
+		VIR_MIGRATE_PARAM_URI, VIR_TYPED_PARAM_STRING, { .s = data_uri },
+	};
 
 	return !virDomainMigrateToURI3(w->domain, uri, &data, 1,
 				       VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER |

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The state of guests on shared storage: filesystems, guest files, firmware state and images. The
- * caller frees a "char *" result. A function that fails describes why in @error, of TEXT_SIZE bytes.
+ * caller frees a "char *" result. A function that fails says why in @error, of TEXT_SIZE bytes.
  */
 #ifndef GUESTD_STORAGE_H
 #define GUESTD_STORAGE_H

@@ -33,7 +33,8 @@ char *store_find_guest_file(const struct shared_mounts *shared, const char *name
 static bool check_single_copy(const char *path, int copies, char *error)
 {
 	return copies <= 1 ||
-	       set_error(error, "guest file %s exists on %d filesystems: keep only the correct copy",
+	       set_error(error,
+			 "guest file %s exists on %d filesystems: keep only the correct copy",
 			 path, copies);
 }
 
@@ -269,13 +270,14 @@ char *store_get_directory(const struct shared_mounts *shared, const char *root, 
 	int copies;
 	autofree char *path = store_find_guest_file(shared, name, &copies);
 
-	if (path && is_new)
-		set_error(error, "the guest is already managed by the cluster; its definition is %s",
-			  path);
-	else if (path)
+	if (path && !is_new)
 		return check_may_replace(path, copies, error) ? directory_of(path) : NULL;
-	else if (root)
+	if (!path && root)
 		return format("%s/" STORE_DIR, root);
+	if (path)
+		set_error(error,
+			  "the guest is already managed by the cluster; its definition is %s",
+			  path);
 	else
 		set_error(error, "the guest's filesystem is not mounted");
 	return NULL;

@@ -22,8 +22,6 @@
 /* The hook rejects HOOK_PROBE with this text, which libvirt includes in its error message. */
 #define HOOK_PROBE_TOKEN	"vcs-hook-probe-ok"
 
-#define SEE_STALE_DISKS	"see \"Stale disks\" in guests.rst"
-
 DEFINE_RELEASE(DIR *, closedir)
 
 /* Copies this thread's last libvirt error to @error. Returns false. */

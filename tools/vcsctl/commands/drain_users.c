@@ -26,7 +26,10 @@ struct held_mount {
 	int clone;	/* a detached copy, which keeps the filesystem mounted */
 };
 
-struct held_mounts LIST_OF(struct held_mount);
+struct held_mounts {
+	struct held_mount *at;
+	size_t nr;
+};
 
 DEFINE_RELEASE(struct libmnt_table *, mnt_unref_table)
 DEFINE_RELEASE(struct libmnt_iter *, mnt_free_iter)
@@ -62,9 +65,13 @@ static bool report_listeners(struct vcsctl *ctl)
 	for_each(listener, listeners) {
 		if (listener_ends_in_drain(ctl->cluster, listener))
 			continue;
-		fprintf(stderr, "%s: %s\n", listener->name, dlm_group_lockspace_name(listener->name) ?
-			"this lockspace belongs to lvmlockd, to another program, or to a mount that is not visible here" :
-			"a service, such as \"vcsctl run\", is in this group");
+		if (dlm_group_lockspace_name(listener->name))
+			fprintf(stderr,
+				"%s: this lockspace belongs to lvmlockd, to another program, or to a mount that is not visible here\n",
+				listener->name);
+		else
+			fprintf(stderr, "%s: a service, such as \"vcsctl run\", is in this group\n",
+				listener->name);
 		found = true;
 	}
 	return found;
@@ -93,10 +100,12 @@ static bool process_has_private_copy_of(const char *process, const struct gfs2_m
 	struct libmnt_fs *fs;
 	unsigned long flags;
 
-	if (stat("/proc/self/ns/mnt", &own) || stat(namespace, &other) || own.st_ino == other.st_ino)
+	if (stat("/proc/self/ns/mnt", &own) || stat(namespace, &other) ||
+	    own.st_ino == other.st_ino)
 		return false;
 
-	auto_release(mnt_unref_table) struct libmnt_table *table = mnt_new_table_from_file(mountinfo);
+	auto_release(mnt_unref_table) struct libmnt_table *table =
+		mnt_new_table_from_file(mountinfo);
 	auto_release(mnt_free_iter) struct libmnt_iter *iter = mnt_new_iter(MNT_ITER_FORWARD);
 
 	while (table && iter && !mnt_table_next_fs(table, iter, &fs))

@@ -80,7 +80,8 @@ static void print_list_as_json(struct vcsctl *ctl, const struct guestd_reply *li
 	for_each_in(guest, list->guests, list->nr_guests)
 		json_array_append_new(guests, guest_json(ctl, list, guest));
 	for_each_in(host, list->hosts, list->nr_hosts) {
-		json_t *entry = json_pack("{s:I, s:I, s:b, s:s}", "nodeid", (json_int_t)host->nodeid,
+		json_t *entry = json_pack("{s:I, s:I, s:b, s:s}",
+					  "nodeid", (json_int_t)host->nodeid,
 					  "free_mib", (json_int_t)host->free_mib,
 					  "storage_failed", host->storage_failed,
 					  "unavailable_reason", host->unavailable_reason);
@@ -157,7 +158,8 @@ const struct vcsctl_cmd cmd_guest_list = {
 	.name = "guest list",
 	.args = "",
 	.summary = "list the highly available virtual machines and their hosts",
-	.about = "To start, stop, edit or migrate a managed guest, use virsh on its current host.\n",
+	.about =
+"To start, stop, edit or migrate a managed guest, use virsh on its current host.\n",
 	.main = guest_list_main,
 };
 

@@ -7,7 +7,7 @@
 #include "vcsctl/cli/cli.h"
 
 #define GUEST_POLL_MS		100
-#define GUEST_TIMEOUT_MS	30'000
+#define GUEST_TIMEOUT_MS	30000
 
 #define DEFINE_REPLY(name)	auto_release(guestd_reply_free) struct guestd_reply *(name) = NULL
 
