@@ -1319,8 +1319,9 @@ static int set_up(void **state)
 	domain_status = (struct state){ 0 };
 	*firmware = '\0';
 	libvirt = virConnectOpenAuth("test:///default", NULL, 0);
+	/* The brackets would hide the guest files from glob(). */
 	return !libvirt || !mkdtemp(strcpy(local_dir, "/dev/shm/vcs-job.XXXXXX")) ||
-	       !mkdtemp(strcpy(shared_dir, "/tmp/vcs-job.XXXXXX")) || chdir(shared_dir);
+	       !mkdtemp(strcpy(shared_dir, "/tmp/vcs-job.[1]XXXXXX")) || chdir(shared_dir);
 }
 
 static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
