@@ -7,8 +7,9 @@
 # V=1             print the full commands
 #
 # A program consists of the .c files in its directory and its subdirectories.
-# Code that programs share is in lib/. vcs-corosyncd and vcs-guestd are built
-# only if the development files of corosync and libvirt are installed.
+# Code that programs share is in lib/, and what vcsctl does as vcs@.service is in
+# service/. vcs-corosyncd and vcs-guestd are built only if the
+# development files of corosync and libvirt are installed.
 
 top := $(abspath $(dir $(lastword $(MAKEFILE_LIST)))/..)
 here := $(top)/tools
@@ -86,7 +87,7 @@ $(out)/address: $(call objects_in,samples/group)
 $(addprefix $(out)/,$(samples)): $(out)/lib/libvcs.a
 	$(link)
 
-$(out)/obj/libtools.a: $(call objects_in,tools/lib)
+$(out)/obj/libtools.a: $(call objects_in,tools/lib) $(call objects_in,tools/service)
 $(out)/lib/libvcs.a $(out)/lib/$(libvcs_soname): $(call objects_in,tools/libvcs)
 $(out)/obj/tools/libvcs/%.o: flags += -fPIC
 

@@ -30,7 +30,7 @@ LAYERS = {
     'reserve_plugin': [],
     'vcs_dlm': [],
 }
-TOOL_LIBRARIES = ('lib', 'libvcs')
+TOOL_LIBRARIES = ('lib', 'libvcs', 'service')
 FUNCTION = r'^(?!static\b|typedef\b|return\b|else\b)[a-z][^\n;={}()]*?\b(\w+)\([^;{}]*?\)'
 DEFINITION = FUNCTION + r'\n\{'
 DECLARATION = FUNCTION + r'\s*(?:__\w+(?:\([^)]*\))?\s*)*;'

@@ -75,15 +75,13 @@ $(unit)/fenced/distrust_share_test: mocked += log_text
 $(unit)/fenced/distrust_test: mocked += file_sync
 $(unit)/fenced/keys_test: mocked += ioctl scsi_pr_open path_init_from_sysfs
 $(unit)/fenced/request_test: mocked += syslog distrust_sync_with_peers
-$(unit)/vcsctl/exchange_test: mocked += tagged_ping_send
-$(unit)/vcsctl/host_test: mocked += stat mkdir file_read_line file_replace
+$(unit)/lib/exchange_test: mocked += tagged_ping_send
+$(unit)/vcsctl/host_test: mocked += stat mkdir file_read_number file_replace
 $(unit)/vcsctl/interface_test: mocked += file_read_line glob globfree
 $(unit)/vcsctl/journal_activity_test: mocked += glob fopen poll disk_open layout_read \
 	layout_open_journal layout_map_block gfs2_fstab_find
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
-$(unit)/vcsctl/link_test: mocked += nodelist_change_begin resolve_node_or_exit \
-	nodelist_change_apply nodelist_change_end get_node_label link_interface_find
 $(unit)/vcsctl/log_test: mocked += vcsctl_subscribe vcsctl_dump vcsctl_try_dump \
 	vcsctl_get_cluster vcsctl_fail vcsctl_fail_error poll vcs_client_fd vcs_client_dispatch
 $(unit)/vcsctl/module_test: mocked += popen pclose file_read_line vcs_client_open vcs_client_close \
@@ -98,18 +96,13 @@ $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect record_fetch nodel
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \
 	declared_off_hold declared_off_add dlm_reports_walk
-$(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
+$(command_tests): mocked += isatty icmp_probe_all conf_locate \
 	override_verify_and_fence override_verify_single_node_join next_kernel_without_modules
 $(unit)/vcsctl/patched_modules_test: mocked += geteuid glob uname check_report \
 	patched_package_is_installed patched_modules_are_installed patched_loaded_version \
 	patched_installed_version patched_build_error module_differs_from_installed_file \
 	module_try_load grub_default_kernel
-$(unit)/vcsctl/probe_test: mocked += sendto
-$(unit)/vcsctl/quorum_test: mocked += nodelist_change_begin resolve_node_or_exit \
-	nodelist_change_apply nodelist_change_end \
-	get_node_label node_name override_verify_and_fence vcsctl_is_quorate vcsctl_dump \
-	vcsctl_incomplete_fences vcsctl_get_member vcsctl_begin_request vcsctl_put_string \
-	vcsctl_put_incarnation vcs_client_put_u32 vcs_client_call
+$(unit)/lib/probe_test: mocked += sendto
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
 	nodelist_get
 $(unit)/vcsctl/summary_test: mocked += node_label node_name

@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Atomic replacement of the nodelist file by a writer thread. */
 #include <fcntl.h>
-#include <pthread.h>
 #include <signal.h>
 #include <sys/stat.h>
-#include <unistd.h>
+#include "lib/sys/daemon.h"
 #include "lib/sys/file.h"
 #include "nodelist_file.h"
 
-/* The writer thread's stack is kept small, because it is locked in memory. */
-#define STACK_SIZE	(256 * 1024)
-
 static bool sync_dir(const char *dir, const char *name)
 {
-	char path[NODELIST_PATH_MAX];
+	autoclose int fd = file_open(O_RDONLY, "%s/%s", dir, name);
 
-	scnprintf(path, sizeof(path), "%s/%s", dir, name);
-	return file_sync(path);
+	return fd >= 0 && !fsync(fd);
 }
 
 static int replace_file(const struct nodelist_file *file)
@@ -44,29 +39,19 @@ static void *writer_thread(void *arg)
 
 int nodelist_file_start_writer(struct nodelist_file *file, const char *dir, const char *cluster)
 {
-	pthread_attr_t attr;
-	pthread_t thread;
-
 	file->dir = dir;
 	scnprintf(file->path, sizeof(file->path), "%s/%s.nodelist", dir, cluster);
 	scnprintf(file->tmp_path, sizeof(file->tmp_path), "%s.new", file->path);
 	sem_init(&file->write_requested, 0, 0);
-	pthread_attr_init(&attr);
-	pthread_attr_setstacksize(&attr, STACK_SIZE);
-	return -pthread_create(&thread, &attr, writer_thread, file);
+	return daemon_start_thread(writer_thread, file) ? 0 : -errno;
 }
 
 int nodelist_file_load(const struct nodelist_file *file, u8 *data, size_t max)
 {
-	int fd = open(file->path, O_RDONLY | O_CLOEXEC), len;
+	autoclose int fd = open(file->path, O_RDONLY | O_CLOEXEC);
+	int len = fd < 0 ? -1 : read(fd, data, max);
 
-	if (fd < 0)
-		return -errno;
-	len = read(fd, data, max);
-	if (len < 0)
-		len = -errno;
-	close(fd);
-	return len;
+	return len < 0 ? -errno : len;
 }
 
 void nodelist_file_start_save(struct nodelist_file *file, const u8 *data, size_t len)

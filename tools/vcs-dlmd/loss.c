@@ -8,31 +8,31 @@
 
 void loss_measure(const char *cluster, const struct members *members, bool only_dlm, int *loss)
 {
-	struct cluster_links links = { .numeric_only = true };
-	const struct node_links *self = NULL;
+	DEFINE_NODELIST(links);
+	const struct cluster_node *self = NULL;
 	struct vcs_client *client;
 
 	for (size_t i = 0; i < members->nr; i++)
 		loss[i] = LOSS_UNKNOWN;
-	if (!vcs_client_open(&client, NULL) && cluster_links_update(&links, client, cluster))
-		self = cluster_links_find(&links, links.local_nodeid);
+	if (!vcs_client_open(&client, NULL) && cluster_links_read(&links, client, cluster, false))
+		self = nodelist_find(&links, links.self);
 	vcs_client_close(client);
 
 	for (unsigned int link = 0; self && link < VCS_LINKS_MAX; link++) {
-		struct sockaddr_storage from = link_addr_to_sockaddr(&self->addr[link]);
+		struct sockaddr_storage from = link_addr_to_sockaddr(&self->links[link]);
 		struct reach_node targets[REACH_MAX];
 		int *results[REACH_MAX];
 		size_t nr = 0;
 
 		for (size_t i = 0; i < members->nr && nr < REACH_MAX; i++) {
-			const struct node_links *peer =
-				cluster_links_find(&links, members->nodes[i].nodeid);
+			const struct cluster_node *peer =
+				nodelist_find(&links, members->nodes[i].nodeid);
 
 			if (!peer || peer == self || !loss[i] ||
 			    !nodes_share_link(self, peer, link) ||
 			    (only_dlm && !members->nodes[i].runs_dlm))
 				continue;
-			targets[nr].addr = link_addr_to_sockaddr(&peer->addr[link]);
+			targets[nr].addr = link_addr_to_sockaddr(&peer->links[link]);
 			results[nr++] = &loss[i];
 		}
 		if (nr)

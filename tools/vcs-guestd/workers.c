@@ -27,19 +27,20 @@ static void format_uri_address(char *text, struct sockaddr_storage addr)
 /* Falls back to link 0, so that the failure of a link does not make a drain fail. */
 static void choose_data_address(struct job_context *ctx)
 {
-	const struct node_links *self = NULL, *target = NULL;
-	struct cluster_links links = {};
+	const struct cluster_node *self = NULL, *target = NULL;
+	DEFINE_NODELIST(links);
 	struct vcs_client *client;
 
-	if (!vcs_client_open(&client, NULL) && cluster_links_update(&links, client, ctx->cluster)) {
-		self = cluster_links_find(&links, links.local_nodeid);
-		target = cluster_links_find(&links, ctx->job.target);
+	if (!vcs_client_open(&client, NULL) &&
+	    cluster_links_read(&links, client, ctx->cluster, true)) {
+		self = nodelist_find(&links, links.self);
+		target = nodelist_find(&links, ctx->job.target);
 	}
 	vcs_client_close(client);
 	if (self && target && nodes_share_link(self, target, ctx->link) &&
-	    target->state[ctx->link] != VCS_LINK_DOWN)
+	    target->link_states[ctx->link] != VCS_LINK_DOWN)
 		format_uri_address(ctx->data_address,
-				   link_addr_to_sockaddr(&target->addr[ctx->link]));
+				   link_addr_to_sockaddr(&target->links[ctx->link]));
 	else
 		log_text(LOG_WARNING, "link %u to node %u is missing or down; using link 0",
 			 ctx->link, ctx->job.target);

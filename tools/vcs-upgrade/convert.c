@@ -6,11 +6,10 @@
 #include <endian.h>
 #include <err.h>
 #include <regex.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include "lib/cluster/bootstrap_record.h"
+#include "lib/net/address.h"
+#include "lib/sys/array.h"
 #include "lib/sys/siphash.h"
+#include "lib/sys/strbuf.h"
 #include "convert.h"
 
 #define ASSIGN		"[ \t]*[=:][ \t]*"
@@ -53,33 +52,22 @@ static bool find(const char *text, const char *pattern, regmatch_t match[3])
 	return found;
 }
 
-static char *copy_text(const char *text)
-{
-	char *copy = strdup(text);
-
-	if (!copy)
-		errx(1, "out of memory");
-	return copy;
-}
-
 static void apply_renames(char **text, const struct rename *renames)
 {
 	regmatch_t match[3];
-	char *edited;
 
 	for (; renames->pattern; renames++)
 		while (find(*text, renames->pattern, match)) {
-			if (asprintf(&edited, "%.*s%s%s", (int)match[2].rm_so, *text,
-				     renames->replacement, *text + match[2].rm_eo) < 0)
-				errx(1, "out of memory");
-			free(*text);
-			*text = edited;
+			autofree char *old = *text;
+
+			*text = format("%.*s%s%s", (int)match[2].rm_so, old, renames->replacement,
+				       old + match[2].rm_eo);
 		}
 }
 
 char *convert_cluster_conf(const char *text)
 {
-	char *converted = copy_text(text);
+	char *converted = copy_string(text);
 	regmatch_t match[3];
 
 	apply_renames(&converted, core_options);
@@ -111,7 +99,7 @@ static void rename_fence_type_key(char *text, const char *line_start)
 
 char *convert_fence_conf(const char *text)
 {
-	char *converted = copy_text(text);
+	char *converted = copy_string(text);
 
 	rename_fence_type_key(converted, "(\n)");
 	return converted;
@@ -151,34 +139,24 @@ void convert_nodelist(char *blob, size_t len)
  */
 char *convert_bootstrap_record(const char *text, const char *conf)
 {
-	struct bootstrap_nodes list = { 0 };
-	char address[INET6_ADDRSTRLEN], line[64], *record;
+	char address[INET6_ADDRSTRLEN];
+	struct link_addr addr;
+	DEFINE_STRBUF(record);
 	regmatch_t match[3];
 
 	while (find(conf, "^\\[node ([0-9]+)]", match)) {
-		uint32_t nodeid = strtoul(conf + match[1].rm_so, NULL, 10);
+		unsigned long nodeid = strtoul(conf + match[1].rm_so, NULL, 10);
 
 		conf += match[0].rm_eo;
 		if (!find(conf, "^address" ASSIGN, match) ||
-		    sscanf(conf + match[0].rm_eo, "%45s", address) != 1)
+		    sscanf(conf + match[0].rm_eo, "%45s", address) != 1 ||
+		    !link_addr_parse(&addr, address))
 			return NULL;
-		bootstrap_nodes_add(&list, nodeid, address);
-	}
-	if (!list.nr)
-		return NULL;
-	record = malloc(strlen(text) + list.nr * sizeof(line));
-	if (!record)
-		errx(1, "out of memory");
-	char *end = mempcpy(record, text, strcspn(text, "\n"));
+		autofree char *line = format("\n%lu %s\n", nodeid, link_addr_format(&addr).text);
 
-	for (size_t i = 0; i < list.nr; i++) {
-		snprintf(line, sizeof(line), "\n%u %s\n", list.nodes[i].nodeid,
-			 list.nodes[i].address);
-		if (!strstr(text, line)) {
-			free(record);
+		if (!strstr(text, line))
 			return NULL;
-		}
-		end = stpcpy(end, line) - 1;
+		strbuf_add(&record, "%s", line + 1);
 	}
-	return record;
+	return record.len ? format("%.*s\n%s", (int)strcspn(text, "\n"), text, record.text) : NULL;
 }

@@ -105,36 +105,6 @@ bool votes_reach_quorum(const json_t *cluster, int64_t votes, bool with_tie_brea
 /* Print the first lines of "vcsctl status": state, quorum and "waiting for". */
 void vcsctl_print_brief_status(struct vcsctl *ctl, json_t *cluster);
 
-/* Describes what vcsctl_wait() waits for. */
-struct vcsctl_wait_spec {
-	const char *cluster;
-	const char *activity;	/* verb for the timeout message, such as "joining" */
-	/*
-	 * Called with the cluster's status object, a state event or a quorum event. Returns an exit
-	 * code to end the wait, or -1 to continue.
-	 */
-	int (*check)(const json_t *update, const void *arg);
-	const void *arg;
-	/* Optional; called for each new cluster log entry. */
-	void (*on_log)(const json_t *event);
-	/*
-	 * Optional; called before each sleep. Returns true to limit that sleep to the default
-	 * polling interval.
-	 */
-	bool (*on_wakeup)(struct vcsctl *ctl, const void *arg);
-	/* How long to wait. If it is 0, there is no time limit. */
-	unsigned int seconds;
-	/* The interval for polling the cluster state. If it is 0, the default is used. */
-	unsigned int poll_s;
-	/* A signalfd that interrupts the wait, or 0 if there is none. */
-	int signals;
-	bool new_incarnation;	/* ignore "left" events of an earlier incarnation */
-	bool check_first;	/* check the current state before waiting for an event */
-};
-
-/* Internal result of vcsctl_wait(): a signal interrupted the wait. */
-#define VCSCTL_SIGNALLED 257
-
 /*
  * Subscribe to events. Call this before sending a request whose result vcsctl_wait() will wait for.
  * On failure, vcsctl_try_subscribe() closes the client and returns a negative errno, whereas
@@ -142,7 +112,6 @@ struct vcsctl_wait_spec {
  */
 int vcsctl_try_subscribe(struct vcsctl *ctl, struct vcs_error *e);
 void vcsctl_subscribe(struct vcsctl *ctl);
-int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec);
 
 /*
  * Leave the cluster and wait for completion. The leave is delayed for up to two minutes while other

@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include "lib/cluster/bootstrap_record.h"
+#include "lib/cluster/nodelist.h"
 #include "vcs-dlmd/kmsg.h"
 #include "vcs-dlmd/nodelist_check.h"
 #include "fake_kernel.h"
@@ -16,7 +17,7 @@
 static int failing_cmd, failure;
 static uint64_t config_version;
 static enum bootstrap_result check_result = BOOTSTRAP_NODE_OMITTED;
-static struct bootstrap_nodes checked, recorded;
+static struct nodelist checked, recorded;
 static char logged[256];
 
 void log_kmsg(int priority, const char *fmt, ...)
@@ -28,19 +29,19 @@ void log_kmsg(int priority, const char *fmt, ...)
 	va_end(args);
 }
 
-bool __wrap_bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *list)
+bool __wrap_bootstrap_record_update(const char *, const struct cluster_node *nodes, size_t nr)
 {
 	assert_int_equal(failure, 0);
-	recorded = *list;
+	recorded.nr = nr;
+	memcpy(recorded.nodes, nodes, nr * sizeof(*nodes));
 	return true;
 }
 
-enum bootstrap_result __wrap_bootstrap_record_check(const char *cluster,
-						    const struct bootstrap_nodes *list,
-						    struct bootstrap_node *omitted)
+enum bootstrap_result __wrap_bootstrap_record_check(const char *, const struct cluster_node *nodes,
+						    size_t nr, struct cluster_node *omitted)
 {
-	checked = *list;
-	*omitted = (struct bootstrap_node){ 2, "192.0.2.2" };
+	memcpy(checked.nodes, nodes, nr * sizeof(*nodes));
+	*omitted = (struct cluster_node){ .nodeid = 2 };
 	return check_result;
 }
 
@@ -121,14 +122,14 @@ static void only_online_nodelist_change_may_readdress_or_remove_a_node(void **st
 {
 	check_result = BOOTSTRAP_OK;
 	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, 0), 0);
-	assert_string_equal(checked.nodes[0].address, "192.0.2.1");
+	assert_string_equal(link_addr_format(checked.nodes[0].links).text, "192.0.2.1");
 	recorded.nr = 0;
 	config_version = 2;
 	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, 0), 0);
-	assert_string_equal(checked.nodes[0].address, "");
+	assert_string_equal(link_addr_format(checked.nodes[0].links).text, "");
 	assert_int_equal(checked.nodes[1].nodeid, 3);
 	assert_int_equal(recorded.nr, 1);
-	assert_string_equal(recorded.nodes[0].address, "192.0.2.1");
+	assert_string_equal(link_addr_format(recorded.nodes[0].links).text, "192.0.2.1");
 	config_version = 0;
 	check_result = BOOTSTRAP_NODE_OMITTED;
 }

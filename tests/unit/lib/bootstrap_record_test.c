@@ -17,19 +17,24 @@
 
 static char directory[40];
 
-/* @text: entries of the form "ID@ADDRESS" or "ID", separated by spaces */
-static const struct bootstrap_nodes *parse_nodes(const char *text)
-{
-	static struct bootstrap_nodes list;
-	char address[INET6_ADDRSTRLEN];
-	uint32_t nodeid;
+static struct cluster_node nodes[8];
 
-	for (list.nr = 0; text; text = strchr(text + 1, ' ')) {
-		*address = '\0';
-		assert_true(sscanf(text, "%u@%45s", &nodeid, address) > 0);
-		bootstrap_nodes_add(&list, nodeid, address);
+/* @text has entries "ID@ADDRESS" or "ID", separated by spaces. Returns their number. */
+static size_t parse_nodes(const char *text)
+{
+	size_t nr = 0;
+
+	for_each_word(word, text, " ") {
+		nodes[nr] = (struct cluster_node){ .nodeid = atoi(strsep(&word, "@")) };
+		assert_true(!word || link_addr_parse(nodes[nr].links, word));
+		nr++;
 	}
-	return &list;
+	return nr;
+}
+
+static bool update(const char *text)
+{
+	return bootstrap_record_update("alpha", nodes, parse_nodes(text));
 }
 
 /*
@@ -38,9 +43,9 @@ static const struct bootstrap_nodes *parse_nodes(const char *text)
  */
 static int find_omitted_node(const char *text)
 {
-	struct bootstrap_node omitted = { 0 };
+	struct cluster_node omitted = {};
 
-	if (bootstrap_record_check("alpha", parse_nodes(text), &omitted) ==
+	if (bootstrap_record_check("alpha", nodes, parse_nodes(text), &omitted) ==
 	    BOOTSTRAP_RECORD_DAMAGED)
 		return -1;
 	return omitted.nodeid;
@@ -49,7 +54,7 @@ static int find_omitted_node(const char *text)
 static void node_with_changed_id_or_address_is_reported_as_omitted(void **state)
 {
 	assert_int_equal(find_omitted_node("1@192.0.2.1"), 0);
-	assert_true(bootstrap_record_update("alpha", parse_nodes(FULL_LIST)));
+	assert_true(update(FULL_LIST));
 	assert_int_equal(find_omitted_node("3@192.0.2.3 4@192.0.2.4 2@192.0.2.2 1@192.0.2.1"), 0);
 	assert_int_equal(find_omitted_node("1@192.0.2.1 2@192.0.2.2"), 3);
 	assert_int_equal(find_omitted_node("1@192.0.2.1 2@192.0.2.3"), 2);
@@ -60,7 +65,7 @@ static void node_with_changed_id_or_address_is_reported_as_omitted(void **state)
 
 static void node_without_address_is_matched_by_id(void **state)
 {
-	assert_true(bootstrap_record_update("alpha", parse_nodes("2@192.0.2.2 3@192.0.2.3 1")));
+	assert_true(update("2@192.0.2.2 3@192.0.2.3 1"));
 	assert_int_equal(find_omitted_node(FULL_LIST), 0);
 	assert_int_equal(find_omitted_node("2@192.0.2.2 3@192.0.2.3"), 1);
 	assert_int_equal(find_omitted_node("1@192.0.2.1 3@192.0.2.3 2"), 0);
@@ -69,7 +74,7 @@ static void node_without_address_is_matched_by_id(void **state)
 
 static void equivalent_ipv6_notations_match(void **state)
 {
-	assert_true(bootstrap_record_update("alpha", parse_nodes("1@2001:db8::a")));
+	assert_true(update("1@2001:db8::a"));
 	assert_int_equal(find_omitted_node("1@2001:0DB8:0::A"), 0);
 }
 
@@ -77,6 +82,7 @@ static void damaged_record_is_an_error(void **state)
 {
 	static const char *const texts[] = {
 		"", "boot", "boot\n", "boot\n1 192.0.2.1\n2 192.0", "boot\n1 192.0.2.1\nx\n",
+		"boot\n1 192.0.2\n",
 	};
 
 	mkdir("state", 0755);
@@ -84,7 +90,7 @@ static void damaged_record_is_an_error(void **state)
 		assert_true(file_write_synced("state/alpha.bootstrapped", 0644, texts[i],
 					      strlen(texts[i])));
 		assert_int_equal(find_omitted_node("1@192.0.2.1"), -1);
-		assert_false(bootstrap_record_predates_boot("alpha", parse_nodes("1@192.0.2.1")));
+		assert_false(bootstrap_record_predates_boot("alpha", nodes, 1));
 	}
 }
 
@@ -93,11 +99,11 @@ static void failed_write_keeps_the_old_record(void **state)
 	struct rlimit limit;
 	bool written;
 
-	assert_true(bootstrap_record_update("alpha", parse_nodes(FULL_LIST)));
+	assert_true(update(FULL_LIST));
 	signal(SIGXFSZ, SIG_IGN);
 	getrlimit(RLIMIT_FSIZE, &limit);
 	setrlimit(RLIMIT_FSIZE, &(struct rlimit){ 0, limit.rlim_max });
-	written = bootstrap_record_update("alpha", parse_nodes(FULL_LIST " 4@192.0.2.4"));
+	written = update(FULL_LIST " 4@192.0.2.4");
 	setrlimit(RLIMIT_FSIZE, &limit);
 	assert_false(written);
 	assert_int_equal(find_omitted_node("1@192.0.2.1 2@192.0.2.2"), 3);

@@ -12,39 +12,29 @@
 	"[node 2]\nname = b.example.org\naddress = 192.0.2.2\nvotes = 2\n" \
 	"[node 30]\nname = c\naddress = 2001:db8::3\nport = 99\n"
 
-static int parse_conf(struct conf *conf, const char *text, char *error, size_t len)
+static int parse_conf(struct conf *conf, const char *text)
 {
-	FILE *file = fmemopen((void *)text, strlen(text), "r");
-	int ret;
-
-	memset(conf, 0, sizeof(*conf));
-	strcpy(conf->path, "x.conf");
-	ret = conf_parse(conf, file, error, len);
-	fclose(file);
-	return ret;
+	*conf = (struct conf){ .path = "x.conf" };
+	return conf_parse(conf, text);
 }
 
 static void valid_file_is_parsed(void **state)
 {
 	struct conf conf;
-	char error[512];
 
 	(void)state;
-	assert_int_equal(parse_conf(&conf, THREE_NODES, error, sizeof(error)), 0);
+	assert_int_equal(parse_conf(&conf, THREE_NODES), 0);
 	assert_string_equal(conf.provider, "cman");
 	assert_int_equal(conf.nr_options, 1);
 	assert_string_equal(conf.options[0].text, "wait_for_all=1");
-	assert_int_equal(conf_find_line_for_error(&conf, "\"wait_for_all=1\": no"), 2);
-	assert_int_equal(conf_find_line_for_error(&conf, "\"x_wait_for_all=1\""), 0);
 	assert_int_equal(conf.nr_nodes, 3);
 	assert_int_equal(conf.nodes[0].votes, 1);
 	assert_int_equal(conf.nodes[1].votes, 2);
 	assert_int_equal(conf.nodes[2].nodeid, 30);
 	assert_int_equal(conf.nodes[2].port, 99);
-	assert_int_equal(conf.nodes[2].family, AF_INET6);
+	assert_int_equal(conf.nodes[2].links[0].family, AF_INET6);
 	conf_free(&conf);
-	assert_int_equal(parse_conf(&conf, "[cluster]\nprovider=userbridge\n", error,
-				    sizeof(error)), 0);
+	assert_int_equal(parse_conf(&conf, "[cluster]\nprovider=userbridge\n"), 0);
 	assert_true(conf.no_key);
 	conf_free(&conf);
 }
@@ -52,10 +42,8 @@ static void valid_file_is_parsed(void **state)
 static void option_case_matters_only_to_a_separately_installed_provider(void **state)
 {
 	struct conf conf;
-	char error[512];
 
-	assert_int_equal(parse_conf(&conf, "[cluster]\nFence=manual\nMotto=a\nprovider=other\n",
-				    error, sizeof(error)), 0);
+	assert_int_equal(parse_conf(&conf, "[cluster]\nFence=manual\nMotto=a\nprovider=other\n"), 0);
 	assert_string_equal(conf.options[0].text, "fence=manual");
 	assert_string_equal(conf.options[1].text, "Motto=a");
 	conf_free(&conf);
@@ -101,15 +89,14 @@ static const struct {
 static void invalid_file_is_rejected(void **state)
 {
 	struct conf conf;
-	char error[512];
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < sizeof(invalid_files) / sizeof(*invalid_files); i++) {
-		assert_int_equal(parse_conf(&conf, invalid_files[i].text, error,
-					    sizeof(error)), -1);
-		if (strncmp(error, invalid_files[i].error, strlen(invalid_files[i].error)))
-			fail_msg("got \"%s\", expected \"%s\"", error, invalid_files[i].error);
+		assert_int_equal(parse_conf(&conf, invalid_files[i].text), EINVAL);
+		if (strncmp(conf.error, invalid_files[i].error, strlen(invalid_files[i].error)))
+			fail_msg("got \"%s\", expected \"%s\"", conf.error,
+				 invalid_files[i].error);
 		conf_free(&conf);
 	}
 }
@@ -132,50 +119,50 @@ static const struct {
 	{ "c", { "192.0.2.1", "192.0.2.2" }, 0 },
 };
 
-static void host_is_matched_to_node_by_address_or_name(void **state)
+static const struct cluster_node *find_host(const char *name, const char *const *texts,
+					    struct strbuf *error)
 {
-	struct conf_host host;
-	const struct conf_node *node;
-	struct conf_addr *addr;
-	struct conf conf;
-	char error[1024];
-	size_t i, j;
+	struct link_addr addrs[3];
+	static struct conf conf;
+	size_t nr = 0;
 
-	(void)state;
-	assert_int_equal(parse_conf(&conf, THREE_NODES, error, sizeof(error)), 0);
-	for (i = 0; i < sizeof(hosts) / sizeof(*hosts); i++) {
-		memset(&host, 0, sizeof(host));
-		host.name = hosts[i].name;
-		for (j = 0; j < 3 && hosts[i].addrs[j]; j++) {
-			addr = &host.addrs[host.nr_addrs++];
-			addr->family = strchr(hosts[i].addrs[j], ':') ?
-				AF_INET6 : AF_INET;
-			inet_pton(addr->family, hosts[i].addrs[j], &addr->addr);
-		}
-		*error = '\0';
-		node = conf_find_node_for_host(&conf, &host, error, sizeof(error));
-		if ((node ? node->nodeid : 0) != hosts[i].nodeid)
-			fail_msg("hosts[%zu] matched node ID %u, expected node ID %u: %s",
-				 i, node ? node->nodeid : 0, hosts[i].nodeid, error);
-		if (!node)
-			assert_non_null(strstr(error, "1 = 192.0.2.1 a, 2 ="));
-	}
-	conf_free(&conf);
+	assert_int_equal(parse_conf(&conf, THREE_NODES), 0);
+	for (; texts[nr]; nr++)
+		assert_true(link_addr_parse(&addrs[nr], texts[nr]));
+	return conf_find_host(&conf, name, addrs, nr, error);
 }
 
-static void host_whose_name_and_address_match_different_nodes_is_refused(void **state)
+static void host_is_matched_to_node_by_address_or_name(void **)
 {
-	struct conf_host host = { .name = "b", .nr_addrs = 1, .addrs[0].family = AF_INET };
-	struct conf conf;
-	char error[1024];
+	for_each_of(host, hosts) {
+		DEFINE_STRBUF(error);
+		const struct cluster_node *node = find_host(host->name, host->addrs, &error);
 
-	(void)state;
-	assert_int_equal(parse_conf(&conf, THREE_NODES, error, sizeof(error)), 0);
-	inet_pton(AF_INET, "192.0.2.1", &host.addrs[0].addr);
-	assert_null(conf_find_node_for_host(&conf, &host, error, sizeof(error)));
-	assert_non_null(strstr(error, "name of [node 2] (b.example.org) but the address"));
-	assert_non_null(strstr(error, "192.0.2.1 of [node 1] (a)"));
-	conf_free(&conf);
+		if ((node ? node->nodeid : 0) != host->nodeid)
+			fail_msg("hosts[%td] is not node %u: %s", host - hosts, host->nodeid,
+				 strbuf_text(&error));
+		if (!node)
+			assert_non_null(strstr(error.text, "1 = 192.0.2.1 a, 2 ="));
+	}
+}
+
+static void host_whose_name_and_address_match_different_nodes_is_refused(void **)
+{
+	DEFINE_STRBUF(error);
+
+	assert_null(find_host("b", (const char *[]){ "192.0.2.1", NULL }, &error));
+	assert_non_null(strstr(error.text, "name of [node 2] (b.example.org) but the address"));
+	assert_non_null(strstr(error.text, "192.0.2.1 of [node 1] (a)"));
+}
+
+static void invalid_text_keeps_the_contents(void **)
+{
+	DEFINE_CONF(conf);
+
+	assert_int_equal(parse_conf(&conf, THREE_NODES), 0);
+	assert_int_equal(conf_parse(&conf, "[cluster]\nport = 1\n[node 7]\n"), EINVAL);
+	assert_int_equal(conf.nr_nodes, 3);
+	assert_null(conf_option(&conf, "port"));
 }
 
 int main(void)
@@ -184,6 +171,7 @@ int main(void)
 		cmocka_unit_test(valid_file_is_parsed),
 		cmocka_unit_test(option_case_matters_only_to_a_separately_installed_provider),
 		cmocka_unit_test(invalid_file_is_rejected),
+		cmocka_unit_test(invalid_text_keeps_the_contents),
 		cmocka_unit_test(host_is_matched_to_node_by_address_or_name),
 		cmocka_unit_test(host_whose_name_and_address_match_different_nodes_is_refused),
 	};

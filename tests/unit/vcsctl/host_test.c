@@ -18,9 +18,9 @@ int __wrap_mkdir(const char *path, mode_t mode)
 	return 0;
 }
 
-bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
+int64_t __wrap_file_read_number(int64_t, const char *, ...)
 {
-	return snprintf(line, size, "%s", record);
+	return atoi(record);
 }
 
 int __wrap_file_replace(const char *path, const void *data, size_t len)
@@ -31,7 +31,7 @@ int __wrap_file_replace(const char *path, const void *data, size_t len)
 
 static void host_cannot_change_node_id_while_old_id_is_configured(void **state)
 {
-	struct conf_node nodes[] = { { .nodeid = 2 }, { .nodeid = 3 } };
+	struct cluster_node nodes[] = { { .nodeid = 2 }, { .nodeid = 3 } };
 	const struct conf conf = { .cluster = "alpha", .nodes = nodes, .nr_nodes = 2 };
 
 	assert_int_equal(check_and_save_nodeid(&conf, &nodes[0]), VCSCTL_OK);

@@ -16,13 +16,12 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 #include "lib/disk/gfs2_disk.h"
-#include "vcsctl/nodelist/journals.h"
-#include "vcsctl/vcsctl.h"
+#include "vcsctl/cli/cli.h"
+#include "vcsctl/commands/journals.h"
 #include "test.h"
 
 #define SIZE	4096
 #define MB	(1u << 20)
-#define ADVICE	"Unmount and mount each filesystem that has new journals"
 
 enum { SUPER = 16, MASTER, INDEX, JOURNAL, BLOCKS };
 
@@ -247,7 +246,7 @@ static void assert_jadd_calls(unsigned int nr, int expected, const char *calls)
 	assert_string_equal(read_text("calls"), calls);
 	assert_string_equal(read_text("out"), "");
 	assert_int_equal(code, expected);
-	assert_int_equal(failures, !!code);
+	assert_int_equal(!!failures, !!code);
 }
 
 static void assert_stderr(const char *text)
@@ -287,7 +286,7 @@ static void missing_journals_are_added_once(void **state)
 	make_gfs2_mount("alpha:c", 3, 3, "rw,acl");
 	assert_jadd_calls(4, VCSCTL_OK, "-j 2 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
 	assert_stderr("alpha:a: growing from 2 to 4 journals, 64 MiB per new journal\nalpha:c: ");
-	assert_stderr("per new journal\n" ADVICE);
+	assert_null(strstr(errors, "mount"));
 	assert_jadd_calls(4, VCSCTL_OK, "");
 	assert_string_equal(errors, "");
 }
@@ -316,7 +315,6 @@ static void hidden_mount_is_skipped_and_escaped_path_is_decoded(void **state)
 	run_shell("cd it*; : >full4");
 	assert_jadd_calls(5, VCSCTL_ERROR, "-j 2 -J 64 it's \\040\n");
 	assert_stderr("\"gfs2_jadd -j 1 -J 64 'it'\\''s \\040'\"");
-	assert_stderr(ADVICE);
 }
 
 static void no_journals_are_added_through_a_read_only_mount(void **state)
@@ -326,7 +324,6 @@ static void no_journals_are_added_through_a_read_only_mount(void **state)
 	assert_jadd_calls(3, VCSCTL_OK, "");
 	assert_jadd_calls(4, VCSCTL_ERROR, "");
 	assert_stderr("On a node with a writable mount, run \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
-	assert_null(strstr(errors, ADVICE));
 }
 
 static void failure_does_not_skip_other_filesystems(void **state)

@@ -59,7 +59,7 @@ int __wrap_nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist
 	return 0;
 }
 
-int __wrap_icmp_find_reachable(const struct conf_node *nodes, size_t nr)
+int __wrap_icmp_find_reachable(const struct cluster_node *nodes, size_t nr)
 {
 	for (size_t i = 0; i < nr; i++)
 		if (nodes[i].nodeid == pinged_node && nodes[i].family == pinged_family)
@@ -299,7 +299,7 @@ static int verify_two_nodes_off_with(const char *levels, const char *left, const
 	fclose(file);
 	kernel_nodelist.nr = ARRAY_SIZE(nodeids);
 	for (size_t i = 0; i < ARRAY_SIZE(nodeids); i++)
-		kernel_nodelist.nodes[i] = (struct nodelist_entry){
+		kernel_nodelist.nodes[i] = (struct cluster_node){
 			.nodeid = nodeids[i], .votes = 1, .family = AF_INET,
 			.addr.s6_addr = { nodeids[i] }, .links.addr[1].family = AF_INET6,
 		};
@@ -316,7 +316,7 @@ static void joining_node_ignores_disk_heartbeats_only_of_other_running_peers(voi
 {
 	kernel_nodelist.nr = 3;
 	for (uint32_t i = 0; i < 3; i++)
-		kernel_nodelist.nodes[i] = (struct nodelist_entry){
+		kernel_nodelist.nodes[i] = (struct cluster_node){
 			.nodeid = i + 2, .family = AF_INET, .addr.s6_addr = { i + 2 },
 			.links.state[0] = i < 2 ? VCS_LINK_UP : VCS_LINK_UNKNOWN,
 		};

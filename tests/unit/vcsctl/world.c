@@ -387,11 +387,11 @@ void remove_conf(void)
 struct icmp_probe node_2;
 int path_mtu;
 
-int __wrap_icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes)
+int __wrap_icmp_probe_all(struct icmp_probe *nodes, size_t nr)
 {
-	struct icmp_probe *last = &nodes[conf->nr_nodes - 1];
+	struct icmp_probe *last = &nodes[nr - 1];
 
-	if (conf->nr_nodes < 2)
+	if (nr < 2)
 		return 0;
 	assert_int_equal(nodes[0].size, 0);
 	last->replied = node_2.replied && last->size && last->size <= path_mtu;

@@ -11,48 +11,28 @@
 #ifndef LIB_BOOTSTRAP_RECORD_H
 #define LIB_BOOTSTRAP_RECORD_H
 
-#include <linux/vcs.h>
-#include <netinet/in.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "node.h"
 #include "record_dirs.h"
 
 #define BOOTSTRAP_RECORD_DIR	STATE_DIR
 /* A printf format, which takes the cluster name. */
 #define BOOTSTRAP_RECORD_PATH	BOOTSTRAP_RECORD_DIR "/%s.bootstrapped"
 
-struct bootstrap_node {
-	uint32_t nodeid;
-	char address[INET6_ADDRSTRLEN];
-};
-
-struct bootstrap_nodes {
-	size_t nr;
-	struct bootstrap_node nodes[VCS_NODELIST_MAX_NODES];
-};
-
-enum bootstrap_result {
+enum bootstrap_result : uint8_t {
 	BOOTSTRAP_OK,			/* no node is omitted, or there is no record */
 	BOOTSTRAP_NODE_OMITTED,
 	BOOTSTRAP_RECORD_DAMAGED,	/* the record is empty, malformed or unreadable */
 };
 
-/* Append a node, unless @list is full. The kernel rejects any nodelist that would not fit. */
-void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const char *address);
-
-/*
- * Write @list as the new record, unless the existing record already has every node of @list. On
- * failure, returns false and sets errno.
- */
-bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *list);
-/* Returns true if the record has all nodes of @list, and was written during an earlier boot. */
-bool bootstrap_record_predates_boot(const char *cluster, const struct bootstrap_nodes *list);
-/*
- * Check that no node of the record is missing from @list. Stores the first missing one in @omitted.
- */
-enum bootstrap_result bootstrap_record_check(const char *cluster,
-					     const struct bootstrap_nodes *list,
-					     struct bootstrap_node *omitted);
+/* Write a new record, unless the existing one has all of @nodes. Returns false with errno set. */
+[[nodiscard]]
+bool bootstrap_record_update(const char *cluster, const struct cluster_node *nodes, size_t nr);
+/* Whether the record has all of @nodes, and was written during an earlier boot. */
+bool bootstrap_record_predates_boot(const char *cluster, const struct cluster_node *nodes,
+				    size_t nr);
+/* Look for a node of the record that is missing from @nodes, and store it in @omitted. */
+[[nodiscard]]
+enum bootstrap_result bootstrap_record_check(const char *cluster, const struct cluster_node *nodes,
+					     size_t nr, struct cluster_node *omitted);
 
 #endif

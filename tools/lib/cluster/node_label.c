@@ -9,17 +9,6 @@
 #include "node_label.h"
 #include "lib/sys/text.h"
 
-struct section_label format_node_section(uint32_t nodeid, const char *name)
-{
-	struct section_label label;
-
-	if (name && *name)
-		snprintf(label.text, sizeof(label.text), "[node %u] (%.64s)", nodeid, name);
-	else
-		snprintf(label.text, sizeof(label.text), "[node %u]", nodeid);
-	return label;
-}
-
 struct name_search {
 	struct ini_file ini;	/* must be first: the callback casts it to this struct */
 	uint32_t nodeid;

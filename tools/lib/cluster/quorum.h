@@ -1,14 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The rule by which the tools predict whether some nodes would be quorate. */
-#ifndef LIB_QUORUM_H
-#define LIB_QUORUM_H
+/* For the callers that do not include vcs_quorum.h yet. */
+#include "../../../include/vcs_quorum.h"
 
-#include <stdint.h>
-
-static inline bool votes_are_quorum(int64_t votes, bool with_tie_breaker, int64_t quorum,
-				    int64_t expected_votes)
-{
-	return votes >= quorum || (with_tie_breaker && 2 * votes == expected_votes);
-}
-
-#endif
+#define votes_are_quorum vcs_votes_are_quorum

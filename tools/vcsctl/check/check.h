@@ -4,7 +4,7 @@
 #define VCSCTL_CHECK_H
 
 #include <pthread.h>
-#include "vcsctl/config/conf.h"
+#include "vcsctl/nodelist/nodelist.h"
 
 enum check_status {
 	CHECK_OK,
@@ -16,7 +16,7 @@ struct check {
 	struct vcsctl *ctl;
 	const struct conf *conf;
 	/* The local node's entry in @conf, or NULL if @conf lists no nodes. */
-	const struct conf_node *self;
+	const struct cluster_node *self;
 	/* The cluster status from the kernel, or NULL if this node has not joined. */
 	json_t *cluster;
 	/* The result of nodes_collect(), or NULL if this node has not joined. */

@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "check.h"
-#include "exchange.h"
+#include "lib/cluster/exchange.h"
 
 struct digest_query {
 	struct background task;

@@ -173,7 +173,7 @@ static void check_fence_devices(struct check *check, const struct config *config
 {
 	const struct conf *conf = check->conf;
 	struct target **targets = calloc(conf->nr_nodes + 1, sizeof(*targets));
-	const struct conf_node *node;
+	const struct cluster_node *node;
 	struct target *target;
 	char reason[400];
 	size_t nr = 0;
@@ -218,7 +218,7 @@ static void check_fence_devices(struct check *check, const struct config *config
 static void check_reservations_tested(struct check *check)
 {
 	const struct conf *conf = check->conf;
-	const struct conf_node *node;
+	const struct cluster_node *node;
 	char date[16];
 	time_t when;
 

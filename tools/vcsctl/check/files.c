@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include <time.h>
-#include "vcsctl/config/join_check.h"
+#include "lib/cluster/join_check.h"
 #include "vcsctl/node_name.h"
 #include "check.h"
 
@@ -61,7 +61,7 @@ void check_config_files(struct check *check)
 	const struct conf *conf = check->conf;
 	unsigned char key[VCS_KEY_LEN];
 	const char *reason = conf->no_key ? NULL :
-					    vcsctl_try_read_key(conf->key_path, key);
+					    key_file_read(conf->key_path, key);
 
 	explicit_bzero(key, sizeof(key));
 	if (check->self)

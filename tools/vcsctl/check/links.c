@@ -20,7 +20,7 @@ struct link_probe {
 	bool blocks_port;		/* a connection to the DLM port gets no response */
 };
 
-static unsigned int count_links(const struct conf_node *node)
+static unsigned int count_links(const struct cluster_node *node)
 {
 	unsigned int nr = 0;
 

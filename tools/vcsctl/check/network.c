@@ -39,12 +39,12 @@ struct network_check {
 	struct icmp_probe *small, *large;
 };
 
-static int node_heartbeat_port(const struct conf *conf, const struct conf_node *node)
+static int node_heartbeat_port(const struct conf *conf, const struct cluster_node *node)
 {
 	return strcmp(conf->provider, "cman") ? 0 : node->port ?: conf_port(conf);
 }
 
-static void peer_probe_mtu_and_port(struct peer_link *link, const struct conf_node *node)
+static void peer_probe_mtu_and_port(struct peer_link *link, const struct cluster_node *node)
 {
 	in_port_t port = htons(link->port ?: 9);
 	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_port = port,
@@ -66,7 +66,7 @@ static void peer_probe_mtu_and_port(struct peer_link *link, const struct conf_no
 		link->udp_sent = write(link->udp, "", 1) == 1;
 }
 
-static void peer_set_absence_reason(void *arg, const struct conf_node *node,
+static void peer_set_absence_reason(void *arg, const struct cluster_node *node,
 				    const char *code, const char *reason)
 {
 	struct network_check *net = arg;
@@ -93,7 +93,7 @@ static bool peer_port_is_closed(const struct peer_link *link)
 
 static bool node_is_being_removed(struct check *check, uint32_t nodeid)
 {
-	const struct nodelist_entry *node;
+	const struct cluster_node *node;
 	struct nodelist nodelist;
 	bool removed;
 
@@ -130,7 +130,7 @@ static void report_absent_node(struct check *check, const struct peer_link *link
 			     link->absence_reason ?: "no heartbeats received", start, port);
 }
 
-static bool node_is_live_member(struct check *check, const struct conf_node *node)
+static bool node_is_live_member(struct check *check, const struct cluster_node *node)
 {
 	json_t *member = vcsctl_get_member(check->ctl, check->conf->cluster, node->nodeid);
 	bool live = member && strcmp(vcs_json_str(member, "node_state"), "suspect");
@@ -170,7 +170,7 @@ static const char *unreachable_node_advice(const struct check *check, const stru
 static void check_peer_connectivity(const struct network_check *net, size_t i)
 {
 	struct check *check = net->check;
-	const struct conf_node *node = &check->conf->nodes[i];
+	const struct cluster_node *node = &check->conf->nodes[i];
 	const struct peer_link *link = &net->links[i];
 	const char *name = node_label_for_report(check, node->nodeid);
 	char address[INET6_ADDRSTRLEN];

@@ -4,7 +4,7 @@
 #include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/status/status.h"
 #include "check.h"
-#include "exchange.h"
+#include "lib/cluster/exchange.h"
 
 /* Report a listener as stalled after this long; a normal recovery is faster. */
 #define LISTENER_STALL_MS	10000
@@ -264,7 +264,7 @@ static void check_local_node_stall(struct check *check)
 static void check_nodelist(struct check *check)
 {
 	const char *name = check->conf->cluster;
-	const struct nodelist_entry *node;
+	const struct cluster_node *node;
 	struct nodelist nodelist;
 
 	nodelist_get(check->ctl, name, &nodelist);

@@ -13,7 +13,5 @@
 
 /* Parse the command line for ctl->cmd, provide what it needs, and run it. Returns an exit code. */
 int vcsctl_run(struct vcsctl *ctl, int argc, char **argv);
-/* Returns the only cluster of this node, as CLUSTER_JOINED(_OR_LEFT) does, or exits. */
-const char *vcsctl_default_cluster(struct vcsctl *ctl, bool or_left);
 
 #endif

@@ -21,8 +21,10 @@
 #include "lib/sys/clock.h"
 #include "lib/fence/distrust.h"
 #include "lib/fence/run.h"
-#include "vcsctl/config/conf.h"
+#include "vcsctl/commands/change.h"
+#include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/node_name.h"
+#include "vcsctl/commands/change.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/probe.h"
 #include "fence.h"
@@ -38,7 +40,7 @@
 struct liveness {
 	struct vcsctl *ctl;
 	const struct conf *conf;
-	const struct conf_node *self;
+	const struct cluster_node *self;
 	int healthy_score;
 	/*
 	 * A shell script that counts the writable disks. If it is NULL, liveness is tested with
@@ -111,7 +113,7 @@ static int liveness_test_write_access(const struct liveness *liveness, const int
 
 	puts("checking write access on each node, using ssh");
 	for (i = 0; i < liveness->conf->nr_nodes; i++) {
-		const struct conf_node *node = &liveness->conf->nodes[i];
+		const struct cluster_node *node = &liveness->conf->nodes[i];
 
 		scores[i] = selected[i] ? remote_run(node, node == liveness->self,
 						     liveness->write_script) :
@@ -146,11 +148,11 @@ static int liveness_measure(const struct liveness *liveness, const int *selected
 					liveness_ping_nodes(liveness->conf, selected, scores);
 }
 
-static bool liveness_is_restored(const struct liveness *liveness, const struct conf_node *node)
+static bool liveness_is_restored(const struct liveness *liveness, const struct cluster_node *node)
 {
 	if (liveness->write_script)
 		return remote_run(node, false, liveness->write_script) == liveness->healthy_score;
-	return icmp_find_reachable(node, 1) > 0;
+	return icmp_find_reachable(node->links, 1) > 0;
 }
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
@@ -167,8 +169,8 @@ struct fence_test {
 	struct vcsctl *ctl;
 	const char *cluster;
 	struct conf conf;
-	const struct conf_node *self;
-	const struct conf_node *node;	/* the node under test */
+	const struct cluster_node *self;
+	const struct cluster_node *node;	/* the node under test */
 	const char *label;		/* name of @node in messages */
 	struct config *config;
 	struct target *target;
@@ -305,14 +307,6 @@ static uint64_t tested_devices(const struct fence_test *test)
 	return devices;
 }
 
-static int set_fence_delay_in_nodelist(struct change *change, struct nodelist *nodelist, void *ms)
-{
-	(void)change;
-	if (nodelist->two_node)
-		nodelist->fence_delay_ms = *(uint32_t *)ms;
-	return VCSCTL_OK;
-}
-
 /*
  * Set the fence delay once the target has rejoined; both nodes must be up to change the nodelist.
  */
@@ -321,10 +315,10 @@ static int set_fence_delay_after_rejoin(struct change *change, uint32_t nodeid, 
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
 
 	printf("waiting for %s to rejoin; vcs@%s must be running on it\n",
-	       get_node_label(change, nodeid), change->conf.cluster);
+	       change_label(change, nodeid), change->conf.cluster);
 	while (!node_is_in_view(change, nodeid) && now_ms() < end)
 		sleep(1);
-	return nodelist_change_apply(change, set_fence_delay_in_nodelist, &ms);
+	return change_set_fence_delay(change->ctl, &change->conf, ms);
 }
 
 /* Returns true if the tested fence level is the first level and has only power devices. */
@@ -346,7 +340,7 @@ static bool tested_level_is_first_and_power_only(const struct fence_test *test)
  */
 static int fence_delay_update(const struct fence_test *test)
 {
-	struct change change = { .ctl = test->ctl, .conf = test->conf };
+	struct change change = { .ctl = test->ctl, .cluster = test->cluster, .conf = test->conf };
 	uint32_t ms = MIN(test->took_ms * 3 / 2 / 1000 + 2, FENCE_DELAY_MAX_S) * 1000;
 	uint32_t nodeid = test->node->nodeid;
 	int ret = VCSCTL_OK;
@@ -365,7 +359,7 @@ static int fence_delay_update(const struct fence_test *test)
 			printf("%s now has a fence delay of %u s before it fences %s,\n"
 			       "so that the two nodes do not fence each other at the same time\n",
 			       test->label, ms / 1000,
-			       get_node_label(&change, test->self->nodeid));
+			       change_label(&change, test->self->nodeid));
 	}
 	nodelist_free(&change.nodelist);
 	return ret;

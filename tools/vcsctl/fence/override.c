@@ -47,7 +47,7 @@ struct override {
 	 * The nodes that the administrator has declared powered off. If a node's address is
 	 * unknown, its .family is 0.
 	 */
-	struct conf_node nodes[VCS_NODELIST_MAX_NODES];
+	struct cluster_node nodes[VCS_NODELIST_MAX_NODES];
 	/*
 	 * The fence devices of each of @nodes. An entry is NULL if the node has no usable device.
 	 */
@@ -73,7 +73,7 @@ static const char *override_get_node_label(const struct override *override, uint
 	return node_label(override->ctl, override->conf.path, nodeid);
 }
 
-static int fail_node_still_running(const struct override *override, const struct conf_node *node,
+static int fail_node_still_running(const struct override *override, const struct cluster_node *node,
 				   const char *evidence, const char *remedy)
 {
 	return vcsctl_fail(VCSCTL_ERROR, "refused: %s is still running: %s. %s",
@@ -86,7 +86,7 @@ static int fail_node_still_running(const struct override *override, const struct
  */
 static uint32_t find_tie_breaker(const struct nodelist *nodelist)
 {
-	const struct nodelist_entry *node;
+	const struct cluster_node *node;
 	uint32_t lowest = UINT32_MAX, votes = 0;
 
 	nodelist_for_each(node, nodelist) {
@@ -116,7 +116,7 @@ static bool node_is_declared_off(const struct override *override, uint32_t nodei
 static json_t *find_running_peers(const struct override *override, const struct nodelist *nodelist)
 {
 	const char *state = vcs_json_str(override->snapshot.cluster, "state");
-	const struct nodelist_entry *node;
+	const struct cluster_node *node;
 	bool quorum_was_forced = false;
 	json_t *peers;
 
@@ -126,7 +126,7 @@ static json_t *find_running_peers(const struct override *override, const struct 
 		return NULL;
 	peers = json_array();
 	nodelist_for_each(node, nodelist)
-		if (peer_is_sending_heartbeats(&node->links) &&
+		if (peer_is_sending_heartbeats(node) &&
 		    !node_is_declared_off(override, node->nodeid))
 			json_array_append_new(peers, json_integer(node->nodeid));
 	return peers;
@@ -137,8 +137,8 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 {
 	struct vcsctl *ctl = override->ctl;
 	struct conf *conf = &override->conf;
-	const struct conf_node *configured;
-	const struct nodelist_entry *entry;
+	const struct cluster_node *configured;
+	const struct cluster_node *entry;
 	struct nodelist nodelist;
 	struct vcs_error e;
 	json_t *clusters;
@@ -163,14 +163,14 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 		nodelist.stored_version < (int64_t)nodelist.config_version &&
 		fence_conf_changed_since_version(nodelist.user_data, nodelist.stored_version);
 	for (i = 0; i < override->nr_nodes; i++) {
-		struct conf_node *node = &override->nodes[i];
+		struct cluster_node *node = &override->nodes[i];
 
 		configured = conf_node(conf, nodeids[i]);
 		entry = nodelist_find(&nodelist, nodeids[i]);
 		if (entry) {
 			node->family = entry->family;
 			node->addr = entry->addr;
-			memcpy(node->links, entry->links.addr, sizeof(node->links));
+			memcpy(node->links, entry->links, sizeof(node->links));
 			node->votes = entry->votes;
 		} else if (configured) {
 			*node = *configured;
@@ -193,7 +193,7 @@ static bool member_is_live(const json_t *member)
 
 static int check_nodes_are_not_live_members(const struct override *override)
 {
-	const struct conf_node *node;
+	const struct cluster_node *node;
 
 	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
 		if (node->nodeid == override->self)
@@ -239,7 +239,7 @@ static int check_missing_nodes_lack_quorum(const struct override *override)
 	 * off.
 	 */
 	uint32_t tie_breaker = override->tie_breaker;
-	const struct conf_node *powered = NULL;
+	const struct cluster_node *powered = NULL;
 	enum power_state state;
 	const json_t *member;
 	size_t i;
@@ -419,7 +419,7 @@ static int fence_nodes(struct override *override)
 }
 
 static int fail_node_active_on_network(const struct override *override,
-				       const struct conf_node *node, const char *activity)
+				       const struct cluster_node *node, const char *activity)
 {
 	char address[INET6_ADDRSTRLEN], evidence[256];
 
@@ -431,11 +431,11 @@ static int fail_node_active_on_network(const struct override *override,
 }
 
 static int check_no_packets_from_nodes(const struct override *override,
-				       const struct conf_node *targets, size_t nr_targets)
+				       const struct cluster_node *targets, size_t nr_targets)
 {
 	char sender[PACKET_SENDER_MAX], activity[PACKET_SENDER_MAX + 64];
 	struct pollfd fds[VCS_NODELIST_MAX_NODES * VCS_LINKS_MAX];
-	const struct conf_node *node;
+	const struct cluster_node *node;
 	int ret = VCSCTL_OK;
 	size_t nr, i;
 
@@ -468,8 +468,8 @@ static int check_no_packets_from_nodes(const struct override *override,
 /* Refuse the override if any of the nodes replies to a ping or sends packets, on any link. */
 static int check_no_network_activity(const struct override *override)
 {
-	struct conf_node *targets = calloc(override->nr_nodes * VCS_LINKS_MAX, sizeof(*targets));
-	const struct conf_node *node;
+	struct cluster_node *targets = calloc(override->nr_nodes * VCS_LINKS_MAX, sizeof(*targets));
+	const struct cluster_node *node;
 	size_t nr = 0;
 	int found, ret;
 
@@ -479,13 +479,17 @@ static int check_no_network_activity(const struct override *override)
 		targets[nr++] = *node;
 		for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
 			if (node->links[link].family)
-				targets[nr++] = (struct conf_node){
+				targets[nr++] = (struct cluster_node){
 					.nodeid = node->nodeid,
 					.family = node->links[link].family,
 					.addr = node->links[link].addr,
 				};
 	}
-	found = icmp_find_reachable(targets, nr);
+	struct link_addr addrs[nr + 1];
+
+	for (size_t i = 0; i < nr; i++)
+		addrs[i] = targets[i].links[0];
+	found = icmp_find_reachable(addrs, nr);
 	if (found < 0)
 		ret = vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-found));
 	else if (found)

@@ -37,7 +37,7 @@
 struct reserve_test {
 	struct vcsctl *ctl;
 	const char *cluster;
-	const struct conf_node *node;	/* the node under test */
+	const struct cluster_node *node;	/* the node under test */
 	const char *label;		/* name of @node in messages */
 	json_t *member;			/* the target's member entry before the test */
 	json_t *members;		/* all members before the test */
@@ -71,7 +71,7 @@ static bool is_same_incarnation(const json_t *a, const json_t *b)
  */
 static bool target_responds_to_ping(const struct reserve_test *test)
 {
-	return icmp_find_reachable(test->node, 1);
+	return icmp_find_reachable(test->node->links, 1);
 }
 
 static int reserve_test_prompt(const struct reserve_test *test)
@@ -114,7 +114,7 @@ static int check_target_prerequisites(struct reserve_test *test)
 				   "cannot run commands on %s; root needs passwordless ssh to it",
 				   test->label);
 	test->has_watchdog = status == HAS_WATCHDOG;
-	if (test->has_watchdog && icmp_find_reachable(test->node, 1) <= 0)
+	if (test->has_watchdog && icmp_find_reachable(test->node->links, 1) <= 0)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s does not respond to ping, so its reset cannot be timed; allow ping",
 				   test->label);
@@ -352,7 +352,7 @@ static int test_without_watchdog(struct reserve_test *test)
 	return ret;
 }
 
-int reserve_test_run(struct vcsctl *ctl, const char *cluster, const struct conf_node *node,
+int reserve_test_run(struct vcsctl *ctl, const char *cluster, const struct cluster_node *node,
 		     bool yes)
 {
 	struct reserve_test test = {

@@ -4,12 +4,12 @@
 #define VCSCTL_FENCE_RESERVE_TEST_H
 
 #include "lib/fence/record.h"
-#include "vcsctl/config/conf.h"
+#include "vcsctl/nodelist/nodelist.h"
 
 /* Returns true if this node has joined @cluster with reservations. */
 bool cluster_uses_reservations(struct vcsctl *ctl, const char *cluster);
 /* Test @node, after a prompt unless @yes is set. Returns an exit code. */
-int reserve_test_run(struct vcsctl *ctl, const char *cluster, const struct conf_node *node,
+int reserve_test_run(struct vcsctl *ctl, const char *cluster, const struct cluster_node *node,
 		     bool yes);
 
 #endif

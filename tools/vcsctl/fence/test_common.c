@@ -48,7 +48,7 @@ static bool is_safe_ssh_host_name(const char *name)
 	return *name && !strpbrk(name, "@:/");
 }
 
-int remote_run(const struct conf_node *node, bool is_local, const char *command)
+int remote_run(const struct cluster_node *node, bool is_local, const char *command)
 {
 	char address[INET6_ADDRSTRLEN], *script;
 	const char *host = is_safe_ssh_host_name(node->name) ? node->name : address;
@@ -83,7 +83,7 @@ int check_quorum_without_target(struct vcsctl *ctl, const char *cluster, uint32_
 			    cluster, node_label(ctl, cluster, nodeid));
 }
 
-int target_unmount_gfs2(struct vcsctl *ctl, const char *cluster, const struct conf_node *node)
+int target_unmount_gfs2(struct vcsctl *ctl, const char *cluster, const struct cluster_node *node)
 {
 	const char *label = node_label(ctl, cluster, node->nodeid);
 

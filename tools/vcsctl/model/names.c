@@ -12,10 +12,10 @@
 #include <ctype.h>
 #include "../../../include/vcs_join_rules.h"
 #include "lib/cluster/corosync_conf.h"
-#include "lib/sys/array.h"
+#include "lib/cluster/conf.h"
+#include "lib/cluster/nodelist.h"
 #include "lib/sys/strbuf.h"
 #include "lib/sys/text.h"
-#include "vcsctl/nodelist/nodelist.h"
 #include "kernel.h"
 #include "names.h"
 #include "record.h"
@@ -69,12 +69,12 @@ static void known_node_set_name(struct known_node *node, const char *name)
 }
 
 /* If @nodelist assigns the address of @node to a different node ID, returns that ID; else 0. */
-static uint32_t find_conflicting_id(const struct nodelist *nodelist, const struct conf_node *node)
+static uint32_t find_conflicting_id(const struct nodelist *nodelist, const struct cluster_node *node)
 {
 	uint32_t other = 0;
 
 	for_each_in(entry, nodelist->nodes, nodelist->nr) {
-		if (!link_addr_equal(&(struct link_addr){ entry->family, entry->addr }, node->links))
+		if (!link_addr_equal(entry->links, node->links))
 			continue;
 		if (entry->nodeid == node->nodeid)
 			return 0;
@@ -86,21 +86,19 @@ static uint32_t find_conflicting_id(const struct nodelist *nodelist, const struc
 
 static void add_nodelist(struct vcsctl *ctl, struct node_directory *dir, const struct conf *conf)
 {
-	struct nodelist nodelist;
+	DEFINE_NODELIST(nodelist);
 
-	nodelist_get(ctl, dir->cluster, &nodelist);
+	nodelist_read(&nodelist, ctl->client, dir->cluster);
 	for_each_in(entry, nodelist.nodes, nodelist.nr) {
 		struct known_node *node = directory_node(dir, entry->nodeid);
-		json_t *name = nodelist_user_data_get(&nodelist, entry->nodeid, "name");
 
 		node->is_tombstone = entry->state == VCS_NODELIST_TOMBSTONE;
-		node->address = (struct link_addr){ entry->family, entry->addr };
-		known_node_set_name(node, json_string_value(name));
+		node->address = entry->links[0];
+		known_node_set_name(node, entry->name);
 	}
 	for_each_in(node, conf->nodes, conf->nr_nodes)
 		directory_node(dir, node->nodeid)->conflicting_id =
 			find_conflicting_id(&nodelist, node);
-	nodelist_free(&nodelist);
 }
 
 static void add_corosync_node(void *dir, const struct corosync_node *section)
@@ -129,23 +127,19 @@ static void add_corosync_conf(struct vcsctl *ctl, struct node_directory *dir)
 
 static struct node_directory *directory_get(struct vcsctl *ctl, const char *key)
 {
-	char error[INI_FILE_ERROR_MAX];
 	struct node_directory *dir;
 	struct vcs_error e;
 
 	for (dir = ctl->node_directories; dir; dir = dir->next)
 		if (!strcmp(dir->key, key))
 			return dir;
-	struct conf conf = {};
+	DEFINE_CONF(conf);
 
 	dir = or_abort(calloc(1, sizeof(*dir)));
 	*dir = (struct node_directory){ .next = ctl->node_directories, .key = copy_string(key) };
 	ctl->node_directories = dir;
-	if (!conf_name_is_reserved(key)) {
-		conf_locate(&conf, key);
-		if (conf_try_load(&conf, error, sizeof(error)))
-			conf_free(&conf);
-	}
+	if (conf_init(&conf, key))
+		conf_read(&conf);
 	snprintf(dir->cluster, sizeof(dir->cluster), "%s", *conf.cluster ? conf.cluster : key);
 	for_each_in(from, conf.nodes, conf.nr_nodes) {
 		struct known_node *node = directory_node(dir, from->nodeid);
@@ -157,7 +151,6 @@ static struct node_directory *directory_get(struct vcsctl *ctl, const char *key)
 		add_nodelist(ctl, dir, &conf);
 		add_corosync_conf(ctl, dir);
 	}
-	conf_free(&conf);
 	return dir;
 }
 

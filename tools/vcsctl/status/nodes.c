@@ -59,15 +59,15 @@ static void nodes_add_configured_node(json_t *nodes, uint32_t nodeid, uint32_t v
 		json_object_set_new(node, "address", json_string(address));
 }
 
-static void node_set_links(json_t *node, const struct node_links *links)
+static void node_set_links(json_t *node, const struct cluster_node *links)
 {
 	char address[INET6_ADDRSTRLEN];
 	json_t *array = json_array();
 
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++) {
-		const char *state = vcs_enum_name(VCS_A_LINK_STATE, links->state[link]);
+		const char *state = vcs_enum_name(VCS_A_LINK_STATE, links->link_states[link]);
 
-		if (!*link_addr_text(&links->addr[link], address))
+		if (!*link_addr_text(&links->links[link], address))
 			continue;
 		json_array_append_new(array, json_pack("{si ss ss}", "link_number", link,
 						       "address", address, "link_state", state));
@@ -81,7 +81,7 @@ static void node_set_links(json_t *node, const struct node_links *links)
  */
 static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, json_t *nodes)
 {
-	const struct nodelist_entry *entry;
+	const struct cluster_node *entry;
 	struct nodelist nodelist;
 	bool found = !nodelist_get(ctl, cluster, &nodelist) && nodelist.nr;
 	json_t *node;
@@ -92,7 +92,7 @@ static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, jso
 		nodes_add_configured_node(nodes, entry->nodeid, entry->votes, entry->family,
 					  &entry->addr);
 		node = nodes_find(nodes, entry->nodeid);
-		node_set_links(node, &entry->links);
+		node_set_links(node, entry);
 		if (entry->outdated)
 			json_object_set_new(node, "outdated", json_true());
 	}
@@ -103,7 +103,7 @@ static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, jso
 /* Add the nodes of NAME.conf to @nodes. Returns false if the file is unreadable or has no nodes. */
 static bool nodes_add_from_conf_file(const char *cluster, json_t *nodes)
 {
-	const struct conf_node *node;
+	const struct cluster_node *node;
 	struct conf conf = { 0 };
 	char error[INI_FILE_ERROR_MAX];
 	bool found;
@@ -292,7 +292,7 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	return nodes;
 }
 
-static bool node_address_is_local(const struct conf_node *node)
+static bool node_address_is_local(const struct cluster_node *node)
 {
 	struct ifaddrs *all, *entry;
 	bool found = false;
@@ -319,7 +319,7 @@ static bool node_address_is_local(const struct conf_node *node)
  * host. This host is recognized by its address, because the kernel does not report the local node
  * ID before the first view.
  */
-static bool ping_target_init(struct conf_node *target, const json_t *node)
+static bool ping_target_init(struct cluster_node *target, const json_t *node)
 {
 	const char *address = vcs_json_str(node, "address");
 
@@ -375,7 +375,7 @@ void nodes_walk_absent(struct vcsctl *ctl, const json_t *cluster,
 {
 	const char *name = vcs_json_str(cluster, "cluster");
 	json_t *log, *members, *fences;
-	const struct conf_node *node;
+	const struct cluster_node *node;
 	char reason[512], since[48];
 	const json_t *entry;
 	struct vcs_error e;

@@ -13,7 +13,7 @@
 #include "lib/fence/agent.h"
 #include "lib/fence/conf.h"
 #include "lib/sys/text.h"
-#include "vcsctl/config/conf.h"
+#include "vcsctl/nodelist/nodelist.h"
 #include "report.h"
 
 /*

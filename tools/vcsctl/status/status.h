@@ -4,7 +4,7 @@
 #define VCSCTL_STATUS_H
 
 #include "lib/net/tcp_probe.h"
-#include "vcsctl/config/conf.h"
+#include "vcsctl/nodelist/nodelist.h"
 
 #define QUORUM_REMEDY \
 	"bring the missing nodes back or, if they are powered off, see \"vcsctl quorum force -h\""
@@ -129,7 +129,7 @@ void format_join_refusal(const char *cause, int64_t time_ns, char *text, size_t 
  * Callback for a node that is not a member. @reason (a message) and @code (a cluster log code) say
  * why the node is absent. Both are NULL if the reason is unknown.
  */
-typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
+typedef void (*absent_node_fn)(void *arg, const struct cluster_node *node,
 			       const char *code, const char *reason);
 
 /* Call @report for each remote node that is listed in @conf but is not a member of @cluster. */
