@@ -4,10 +4,10 @@
  * corosync is stalled, which the main loop must be able to report. A thread with a connection of
  * its own therefore does the polling.
  */
-#include <arpa/inet.h>
 #include <corosync/cfg.h>
 #include <poll.h>
 #include <pthread.h>
+#include "lib/net/address.h"
 #include "links.h"
 
 struct links {
@@ -23,10 +23,10 @@ static struct links reported;
 
 static void parse_address(struct sockaddr_storage *addr, const char *text)
 {
-	if (inet_pton(AF_INET, text, &((struct sockaddr_in *)addr)->sin_addr) == 1)
-		addr->ss_family = AF_INET;
-	else if (inet_pton(AF_INET6, text, &((struct sockaddr_in6 *)addr)->sin6_addr) == 1)
-		addr->ss_family = AF_INET6;
+	struct link_addr parsed;
+
+	if (link_addr_parse(&parsed, text))
+		*addr = link_addr_to_sockaddr(&parsed);
 }
 
 /* Knet has only a loopback link to the local node, so its addresses come from the peers' links. */

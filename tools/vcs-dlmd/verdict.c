@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Which node causes a stall, and which nodes to evict. */
 #include <stdio.h>
-#include "lib/cluster/quorum.h"
+#include "../../include/vcs_quorum.h"
 #include "partition.h"
 #include "verdict.h"
 
@@ -82,7 +82,8 @@ static bool is_quorate_without(const struct survey *survey, const struct members
 		votes += stays ? node->votes : 0;
 		has_tie_breaker |= stays && node->nodeid == members->tie_breaker;
 	}
-	return votes_are_quorum(votes, has_tie_breaker, members->quorum, members->expected_votes);
+	return vcs_votes_are_quorum(votes, has_tie_breaker, members->quorum,
+				    members->expected_votes);
 }
 
 /* Two nodes are known to be connected only if at least one of them has a complete report. */

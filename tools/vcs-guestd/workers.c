@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The worker threads. Each runs one job, and posts the result to the main thread. */
-#include <netdb.h>
 #include <sys/resource.h>
 #include "lib/cluster/links.h"
 #include "lib/sys/array.h"
@@ -15,13 +14,9 @@ void workers_set_members(const struct vcs_change *change)
 	memcpy(members, change->members, change->nr_members * sizeof(*members));
 }
 
-static void format_uri_address(char *text, struct sockaddr_storage addr)
+static void format_uri_address(char *text, struct link_addr addr)
 {
-	char bare[INET6_ADDRSTRLEN] = "";
-
-	getnameinfo((struct sockaddr *)&addr, sizeof(addr), bare, sizeof(bare), NULL, 0,
-		    NI_NUMERICHOST);
-	sprintf(text, addr.ss_family == AF_INET6 ? "[%s]" : "%s", bare);
+	sprintf(text, addr.family == AF_INET6 ? "[%s]" : "%s", link_addr_format(&addr).text);
 }
 
 /* Falls back to link 0, so that the failure of a link does not make a drain fail. */
@@ -39,8 +34,7 @@ static void choose_data_address(struct job_context *ctx)
 	vcs_client_close(client);
 	if (self && target && nodes_share_link(self, target, ctx->link) &&
 	    target->link_states[ctx->link] != VCS_LINK_DOWN)
-		format_uri_address(ctx->data_address,
-				   link_addr_to_sockaddr(&target->links[ctx->link]));
+		format_uri_address(ctx->data_address, target->links[ctx->link]);
 	else
 		log_text(LOG_WARNING, "link %u to node %u is missing or down; using link 0",
 			 ctx->link, ctx->job.target);
@@ -69,7 +63,7 @@ bool workers_start_job(const struct job_context *template, const struct job *job
 	ctx->client = client;
 	for_each_of(member, members)
 		if (job->target && member->nodeid == job->target)
-			format_uri_address(ctx->address, member->addr);
+			format_uri_address(ctx->address, link_addr_from_sockaddr(&member->addr));
 	if (daemon_start_thread(worker_main, ctx))
 		return true;
 	free(ctx);

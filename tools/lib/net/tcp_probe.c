@@ -11,6 +11,7 @@
 #include <sys/param.h>
 #include "lib/sys/cleanup.h"
 #include "lib/sys/clock.h"
+#include "address.h"
 #include "tcp_probe.h"
 
 #define RETRY_MIN_MS		50	/* initial retransmission interval, doubled each time */
@@ -45,14 +46,9 @@ static uint16_t *sockaddr_port_ptr(struct sockaddr_storage *addr)
 
 bool ip_address_equal(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
 {
-	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
-	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
+	struct link_addr first = link_addr_from_sockaddr(a), second = link_addr_from_sockaddr(b);
 
-	if (a->ss_family != b->ss_family)
-		return false;
-	if (a->ss_family == AF_INET)
-		return a4->sin_addr.s_addr == b4->sin_addr.s_addr;
-	return !memcmp(&a6->sin6_addr, &b6->sin6_addr, sizeof(a6->sin6_addr));
+	return link_addr_equal(&first, &second);
 }
 
 /* Sending */

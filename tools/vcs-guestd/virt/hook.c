@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The libvirt hook. If the hook rejects a start, libvirt reports the hook's stderr to the user. */
+#include "lib/cluster/conf.h"
 #include "lib/cluster/node_label.h"
 #include "lib/sys/clock.h"
 #include "storage.h"
 
-#define CONF_DIR	"/etc/vcs"
 /* How long the hook keeps retrying, which is long enough for the daemon to restart. */
 #define TIMEOUT_MS	10000
 #define RETRY_US	200000
