@@ -4,6 +4,8 @@
 #include "change.h"
 #include "commands.h"
 
+static bool powered_off_option;
+
 /* @fate says what happens to the nodes in @off, and @rest to the others. */
 static int confirm_nodes_are_off(const struct change *change, const struct node_set *off,
 				 const char *fate, const char *rest, const char *warning)
@@ -16,8 +18,9 @@ static int confirm_nodes_are_off(const struct change *change, const struct node_
 				   node_set_has(off, node->nodeid) ? fate : rest);
 	return vcsctl_confirm(change->ctl, "all others are off", "continue",
 			      "cancelled; nothing was changed",
-			      "%s will continue without a majority of its current nodes:\n%s\n%s\n",
-			      change->cluster, list.text, warning);
+			      "%s will continue without a majority of its %snodes:\n%s\n%s\n",
+			      change->cluster, powered_off_option ? "current " : "", list.text,
+			      warning);
 }
 
 #define UNLISTED_NODES \
@@ -64,8 +67,6 @@ static bool node_is_unfenced(const struct change *change, uint32_t nodeid)
  * the removal), and the node is never fenced again. With --powered-off, the administrator asserts
  * that the node is off, and the first change needs no quorum.
  */
-
-static bool powered_off_option;
 
 struct removal {
 	struct node_set nodes;
