@@ -39,7 +39,7 @@ done
 '''
 
 # Include the module indexes and the stock modules, so that modprobe chooses a module as it would
-# on a real node. xz is included because modinfo needs liblzma to read a compressed module.
+# on a real node. xz is included because libkmod needs liblzma to read a compressed module.
 CREATE_BOOT_DISK = '''
     mkdir -p /tmp/boot/initramfs /tmp/boot/disk/EFI/BOOT /tmp/boot/disk/EFI/debian
     cd /tmp/boot

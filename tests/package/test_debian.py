@@ -46,13 +46,15 @@ def check_missing_headers_advice(machine):
     machine.run(f'rm -r /lib/modules/{running}')
 
 
-def check_secure_boot_advice(machine):
+def check_secure_boot_advice(machine, release):
     """Verify that vcsctl explains key enrollment if modprobe rejects the module's signature."""
-    machine.write('tmp/kmod', '#!/bin/sh\necho "Key was rejected by service"\n'
-                  '[ "$0" != /sbin/modprobe ]\n')
+    # vcsctl looks for the modules of the running kernel.
+    link = f'/lib/modules/{os.uname().release}'
+    machine.run(f'[ -e {link} ] || ln -s {release} {link}')
+    machine.write('tmp/kmod', '#!/bin/sh\necho "Key was rejected by service"\nexit 1\n')
     machine.run('chmod 755 /tmp/kmod; mount --bind /tmp/kmod /usr/bin/kmod')
     assert 'mokutil --import /var/lib/dkms/mok.pub' in machine.run('! vcsctl status')
-    machine.run('umount /usr/bin/kmod')
+    machine.run(f'umount /usr/bin/kmod; [ ! -L {link} ] || rm {link}')
     assert 'Enroll MOK' in machine.run('cd /usr/share/doc/vcs-dkms; cat secure-boot.rst')
 
 
@@ -99,7 +101,7 @@ def test_install_upgrade_and_purge(machine):
     assert not machine.run('cd /usr/share/doc/vcs-doc/html; test -s index.html; find -xtype l')
     if os.uname().release != release:
         check_missing_headers_advice(machine)
-    check_secure_boot_advice(machine)
+    check_secure_boot_advice(machine, release)
     check_report_has_no_secrets(machine)
     # Skip vcs-dkms, whose upgrade would only compile the modules again.
     machine.run(f'{APT} install --reinstall vcs-tools vcs-dlmd vcs-guestd vcs-corosyncd libvcs6')

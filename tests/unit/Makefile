@@ -47,7 +47,7 @@ $(call tests_of,watchdogd): $(unit)/vcs-watchdogd.a
 $(unit)/lib/text_test: $(unit)/vcsctl.a
 
 # These tests run whole commands in vcsctl/world.c.
-command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check fence membership query rejection)
+command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check fence query)
 $(command_tests): $(unit)/vcsctl/world.o
 
 # test_scenarios.py runs vcsctl's own main() in this program.
@@ -56,6 +56,9 @@ scenario := $(unit)/vcsctl/scenario
 vcsctl/scenario: $(scenario)
 	@:
 $(scenario): $(unit)/vcsctl.a $(unit)/vcsctl/scenario_kernel.o $(unit)/fake_kernel.o
+$(scenario): $(unit)/vcsctl/scenario_kmod.o
+$(scenario): mocked += kmod_new kmod_module_get_info kmod_list_next kmod_module_info_get_key \
+	kmod_module_info_get_value kmod_module_info_free_list
 $(scenario): mocked += main send recvfrom sendto time clock_gettime poll __poll_chk sleep \
 	usleep geteuid isatty uname sysinfo adjtimex sd_event_add_time sd_event_source_set_time
 
@@ -90,8 +93,6 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
 $(unit)/vcsctl/multipath_test: mocked += open ioctl check_report
-$(unit)/vcsctl/membership_test: mocked += bootstrap_record_check modules_are_installed \
-	grub_default_kernel cluster_lock_try
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect record_fetch nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \

@@ -9,16 +9,12 @@
  */
 #include <dirent.h>
 #include <err.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <unistd.h>
 #include "lib/sys/file.h"
 #include "lib/cluster/record_dirs.h"
 #include "lib/cluster/state_version.h"
@@ -39,7 +35,7 @@ struct path {
 
 static struct path conf_dir, state_dir, version_file;
 
-__attribute__((format(printf, 1, 2)))
+[[gnu::format(printf, 1, 2)]]
 static struct path make_path(const char *format, ...)
 {
 	struct path path;
@@ -69,14 +65,13 @@ static char *read_file(const char *path, size_t *len)
 	if (!exists(path) || stat(path, &status) || !S_ISREG(status.st_mode))
 		return NULL;
 	char *data = calloc(1, status.st_size + 1);
-	FILE *file = fopen(path, "re");
+	auto_release(fclose) FILE *file = fopen(path, "re");
 
 	if (!data || !file)
 		err(1, "cannot read %s", path);
 	*len = fread(data, 1, status.st_size, file);
 	if (ferror(file))
 		err(1, "cannot read %s", path);
-	fclose(file);
 	return data;
 }
 
@@ -93,11 +88,9 @@ static struct path save_original(const char *path, const char *data, size_t len)
 
 	for (unsigned int i = 1; exists(copy.text); i++) {
 		size_t old_len;
-		char *old = read_file(copy.text, &old_len);
-		bool same = old && old_len == len && !memcmp(old, data, len);
+		autofree char *old = read_file(copy.text, &old_len);
 
-		free(old);
-		if (same)
+		if (old && old_len == len && !memcmp(old, data, len))
 			break;
 		copy = make_path("%s" ORIGINAL_SUFFIX "-%u", path, i);
 	}
@@ -115,28 +108,22 @@ static void upgrade_conf(const char *name, char *(*convert)(const char *text))
 {
 	struct path path = make_path("%s/%s" CONF_SUFFIX, conf_dir.text, name);
 	size_t len;
-	char *text = read_file(path.text, &len);
+	autofree char *text = read_file(path.text, &len);
 
 	/* Leave a file with a NUL byte alone: the conversion would cut it short. */
-	if (text && strlen(text) == len) {
-		char *converted = convert(text);
+	if (!text || strlen(text) != len)
+		return;
+	autofree char *renamed = convert(text);
+	/* The version is recorded last, so only files of an earlier release lack it. */
+	autofree char *converted = exists(version_file.text) ? take_ptr(renamed) :
+				   ini_upgrade_ambiguous_values(renamed);
 
-		/* The version is recorded last, so only files of an earlier release lack it. */
-		if (!exists(version_file.text)) {
-			char *renamed = converted;
+	if (!strcmp(text, converted))
+		return;
+	struct path original = save_original(path.text, text, len);
 
-			converted = ini_upgrade_ambiguous_values(renamed);
-			free(renamed);
-		}
-		if (strcmp(text, converted)) {
-			struct path original = save_original(path.text, text, len);
-
-			write_file(path.text, converted, strlen(converted));
-			printf("converted %s; the original is %s\n", path.text, original.text);
-		}
-		free(converted);
-	}
-	free(text);
+	write_file(path.text, converted, strlen(converted));
+	printf("converted %s; the original is %s\n", path.text, original.text);
 }
 
 /*
@@ -173,8 +160,8 @@ static void upgrade_cluster(const char *name)
 	data = read_file(complete.text, &len);
 	if (data) {
 		struct path original = save_original(complete.text, data, len);
-		char *nodes = read_file(conf.text, &len);
-		char *record = nodes ? convert_bootstrap_record(data, nodes) : NULL;
+		autofree char *nodes = read_file(conf.text, &len);
+		autofree char *record = nodes ? convert_bootstrap_record(data, nodes) : NULL;
 
 		if (record && !exists(bootstrapped.text)) {
 			write_file(bootstrapped.text, record, strlen(record));
@@ -182,8 +169,6 @@ static void upgrade_cluster(const char *name)
 		}
 		remove_file(complete.text, state_dir.text);
 		printf("moved %s to %s\n", complete.text, original.text);
-		free(record);
-		free(nodes);
 		free(data);
 	}
 }

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Examines stacked network interfaces and bonds through /sys/class/net. */
-#include <glob.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include "../../cman_plugin/proto/profile.h"
+#include "lib/sys/array.h"
 #include "lib/sys/file.h"
 #include "lib/sys/virtual_host.h"
 #include "interface.h"
@@ -25,21 +22,13 @@ struct stack {
 
 static void collect_lower_interfaces(struct stack *stack, const char *top)
 {
-	char pattern[sizeof(NET_DIR) + IF_NAMESIZE + 16];
-	glob_t lower;
-
 	snprintf(stack->names[0], IF_NAMESIZE, "%s", top);
 	stack->nr = 1;
-	for (size_t i = 0; i < stack->nr; i++) {
-		snprintf(pattern, sizeof(pattern), NET_DIR "/%.*s/lower_*", IF_NAMESIZE,
-			 stack->names[i]);
-		if (glob(pattern, 0, NULL, &lower))
-			continue;
-		for (size_t j = 0; j < lower.gl_pathc && stack->nr < STACK_MAX; j++)
-			snprintf(stack->names[stack->nr++], IF_NAMESIZE, "%s",
-				 strrchr(lower.gl_pathv[j], '/') + strlen("/lower_"));
-		globfree(&lower);
-	}
+	for (size_t i = 0; i < stack->nr; i++)
+		for_each_file(lower, NET_DIR "/%s/lower_*", stack->names[i])
+			if (stack->nr < STACK_MAX)
+				snprintf(stack->names[stack->nr++], IF_NAMESIZE, "%s",
+					 basename(lower) + strlen("lower_"));
 }
 
 bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE])
@@ -48,14 +37,10 @@ bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE])
 
 	collect_lower_interfaces(&first, a);
 	collect_lower_interfaces(&second, b);
-	for (size_t i = 0; i < first.nr; i++) {
-		for (size_t j = 0; j < second.nr; j++) {
-			if (strcmp(first.names[i], second.names[j]))
-				continue;
-			strcpy(common, first.names[i]);
-			return true;
-		}
-	}
+	for_each_in(name, first.names, first.nr)
+		for_each_in(other, second.names, second.nr)
+			if (!strcmp(*name, *other))
+				return strcpy(common, *name);
 	return false;
 }
 

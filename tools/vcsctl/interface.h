@@ -6,7 +6,6 @@
 #define VCSCTL_INTERFACE_H
 
 #include <net/if.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BOND_ADVICE_MAX	512

@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Version and load diagnostics for vcs.ko and the patched dlm.ko and gfs2.ko. A failed autoload
- * reports no reason, so modprobe is run again here to obtain the error.
+ * reports no reason, so modprobe is run again here. libkmod cannot replace that: gfs2 is loaded by
+ * an "install" command, whose error is only in its output.
  */
-#include <errno.h>
-#include <glob.h>
-#include <libgen.h>
+#include <libkmod.h>
 #include <limits.h>
-#include <stdbool.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/utsname.h>
-#include <unistd.h>
-#include "lib/sys/file.h"
 #include "lib/cluster/patch_level.h"
 #include "lib/cluster/record_dirs.h"
+#include "lib/sys/array.h"
+#include "lib/sys/file.h"
+#include "lib/sys/strbuf.h"
 #include "module.h"
 
-#define VERSION_FILE	"/sys/module/vcs/version"
+#define VERSION_SIZE	64
 #define DKMS_BUILD	"/usr/lib/vcs/dkms-build"
 /* dkms-build writes an error file here for each kernel for which the build failed. */
 #define BUILD_ERROR_DIR	STATE_DIR "/not-built/"
@@ -27,65 +24,88 @@
 #define SECURE_BOOT \
 	"Secure Boot rejects the module because its signing key is not enrolled. Run \"mokutil --import /var/lib/dkms/mok.pub\" and reboot; secure-boot.rst in /usr/share/doc/vcs-dkms describes the enrollment prompts"
 
-static const char *read_line(FILE *file, char *line, int len)
+DEFINE_RELEASE(struct kmod_ctx *, kmod_unref)
+DEFINE_RELEASE(struct kmod_module *, kmod_module_unref)
+
+static const char *running_release(void)
 {
-	*line = '\0';
-	if (file && fgets(line, len, file))
-		line[strcspn(line, "\n")] = '\0';
-	return line;
+	static struct utsname kernel;
+
+	uname(&kernel);
+	return kernel.release;
 }
 
-/* Run @command and store the last line of its output in @line. Returns true on success. */
+/* Returns whether module @name is installed for kernel @release. @value is "" if it lacks @key. */
+static bool read_module_info(const char *release, const char *name, const char *key,
+			     char value[VERSION_SIZE])
+{
+	autofree char *directory = format("/lib/modules/%s", release);
+	auto_release(kmod_unref) struct kmod_ctx *kmod = kmod_new(directory, (const char *[]){ NULL });
+	auto_release(kmod_module_unref) struct kmod_module *module = NULL;
+	struct kmod_list *info = NULL, *entry;
+
+	*value = '\0';
+	if (!kmod)
+		return false;
+	kmod_set_log_priority(kmod, 0);
+	if (kmod_module_new_from_name(kmod, name, &module) || kmod_module_get_info(module, &info) < 0)
+		return false;
+	kmod_list_foreach(entry, info)
+		if (!strcmp(kmod_module_info_get_key(entry), key))
+			snprintf(value, VERSION_SIZE, "%s", kmod_module_info_get_value(entry));
+	kmod_module_info_free_list(info);
+	return true;
+}
+
+static bool all_are_installed(const char *release, const char *names)
+{
+	char version[VERSION_SIZE];
+
+	for_each_word(name, names, " ")
+		if (!read_module_info(release, name, "version", version))
+			return false;
+	return true;
+}
+
+/* Store the last line of the command's output in @line. Returns true on success. */
 static bool run_shell_command(const char *command, char *line, int len)
 {
 	FILE *file = popen(command, "re");
-	char next[256];
 
-	read_line(file, line, len);
-	while (file && *read_line(file, next, sizeof(next)))
-		snprintf(line, len, "%s", next);
+	*line = '\0';
+	while (file && fgets(line, len, file))
+		line[strcspn(line, "\n")] = '\0';
 	return file && !pclose(file);
 }
 
 const char *module_loaded_version(void)
 {
-	static char version[64];
+	static char version[VERSION_SIZE];
 
-	file_read_line(version, sizeof(version), VERSION_FILE);
+	file_read_line(version, sizeof(version), "/sys/module/vcs/version");
 	return version;
 }
 
 const char *module_installed_version(void)
 {
-	static char version[64];
+	static char version[VERSION_SIZE];
 
-	run_shell_command("/sbin/modinfo -F version vcs 2>/dev/null", version, sizeof(version));
+	read_module_info(running_release(), "vcs", "version", version);
 	return version;
 }
 
 bool module_differs_from_installed_file(const char *name)
 {
-	char command[100], loaded[64], installed[64];
+	char loaded[VERSION_SIZE], installed[VERSION_SIZE];
 
-	if (!file_read_line(loaded, sizeof(loaded), "/sys/module/%s/srcversion", name))
-		return false;
-	snprintf(command, sizeof(command), "/sbin/modinfo -F srcversion %s 2>/dev/null", name);
-	run_shell_command(command, installed, sizeof(installed));
-	return *installed && strcmp(loaded, installed);
-}
-
-static bool modinfo_finds(const char *release, const char *names)
-{
-	char command[NAME_MAX + 100], line[2];
-
-	snprintf(command, sizeof(command), "/sbin/modinfo -k '%s' %s >/dev/null 2>&1", release,
-		 names);
-	return run_shell_command(command, line, sizeof(line));
+	return file_read_line(loaded, sizeof(loaded), "/sys/module/%s/srcversion", name) &&
+	       read_module_info(running_release(), name, "srcversion", installed) && *installed &&
+	       strcmp(loaded, installed);
 }
 
 bool modules_are_installed(const char *release)
 {
-	return modinfo_finds(release, "vcs vcs_cman vcs_userbridge vcs_reserve");
+	return all_are_installed(release, "vcs vcs_cman vcs_userbridge vcs_reserve");
 }
 
 const char *grub_default_kernel(void)
@@ -96,32 +116,29 @@ const char *grub_default_kernel(void)
 	return release;
 }
 
-static bool lacks_modules(const char *release, const char *running)
+static bool lacks_modules(const char *release)
 {
-	return (strcmp(release, running) && !modules_are_installed(release)) ||
+	return (strcmp(release, running_release()) && !modules_are_installed(release)) ||
 	       (patched_package_is_installed() && !patched_modules_are_installed(release));
 }
 
 const char *next_kernel_without_modules(void)
 {
-	const char *release = grub_default_kernel();
+	const char *boots = grub_default_kernel();
 	static char newest[NAME_MAX + 1];
-	struct utsname running;
-	glob_t kernels;
+	char release[sizeof(newest)];
+	bool has_kernels = false;
 
-	uname(&running);
-	if (*release && lacks_modules(release, running.release))
-		return strcpy(newest, release);
-	snprintf(newest, sizeof(newest), "%s", running.release);
-	if (glob("/lib/modules/*/kernel", 0, NULL, &kernels))
-		return NULL;
-	for (size_t i = 0; i < kernels.gl_pathc; i++) {
-		release = basename(dirname(kernels.gl_pathv[i]));
-		if (strverscmp(release, newest) > 0)
-			snprintf(newest, sizeof(newest), "%s", release);
+	if (*boots && lacks_modules(boots))
+		return strcpy(newest, boots);
+	strcpy(newest, running_release());
+	for_each_file(path, "/lib/modules/*/kernel") {
+		has_kernels = true;
+		if (sscanf(path, "/lib/modules/%255[^/]", release) == 1 &&
+		    strverscmp(release, newest) > 0)
+			strcpy(newest, release);
 	}
-	globfree(&kernels);
-	return lacks_modules(newest, running.release) ? newest : NULL;
+	return has_kernels && lacks_modules(newest) ? newest : NULL;
 }
 
 const char *module_not_installed_text(const char *release)
@@ -130,21 +147,18 @@ const char *module_not_installed_text(const char *release)
 	char remedy[300];
 
 	file_read_line(remedy, sizeof(remedy), BUILD_ERROR_DIR "%s", release);
-	if (!*remedy)
-		snprintf(remedy, sizeof(remedy), "%s", access(DKMS_BUILD, X_OK) ?
-			 "install vcs-dkms, or run \"make install\" in the source tree" :
-			 "build it with " DKMS_BUILD);
 	snprintf(reason, sizeof(reason), "module vcs is not installed for kernel %s: %s", release,
-		 remedy);
+		 *remedy ? remedy : !access(DKMS_BUILD, X_OK) ? "build it with " DKMS_BUILD :
+		 "install vcs-dkms, or run \"make install\" in the source tree");
 	return reason;
 }
 
 const char *module_try_load(const char *name)
 {
-	char command[100], output[256];
+	autofree char *command = format("LC_ALL=C /sbin/modprobe %s 2>&1", name);
 	static char reason[400];
+	char output[256];
 
-	snprintf(command, sizeof(command), "LC_ALL=C /sbin/modprobe %s 2>&1", name);
 	if (run_shell_command(command, output, sizeof(output)))
 		return NULL;
 	if (strstr(output, strerror(EKEYREJECTED)) || strstr(output, strerror(ENOKEY)))
@@ -155,11 +169,8 @@ const char *module_try_load(const char *name)
 
 const char *module_retry_load_and_diagnose(void)
 {
-	struct utsname kernel;
-
-	uname(&kernel);
 	if (!*module_installed_version())
-		return module_not_installed_text(kernel.release);
+		return module_not_installed_text(running_release());
 	return module_try_load("vcs") ?:
 	       "module vcs was not loaded, so vcsctl has loaded it; run this command again";
 }
@@ -172,30 +183,23 @@ bool patched_package_is_installed(void)
 /* The package installs all three modules or none, and the kernel has no vcs_dlm of its own. */
 bool patched_modules_are_installed(const char *release)
 {
-	return modinfo_finds(release, "dlm gfs2 vcs_dlm") &&
+	return all_are_installed(release, "dlm gfs2 vcs_dlm") &&
 	       module_version_has_fixes(patched_installed_version("dlm", release));
 }
 
 const char *patched_loaded_version(const char *name)
 {
-	static char version[64];
-	char directory[100];
+	static char version[VERSION_SIZE];
 
-	snprintf(directory, sizeof(directory), "/sys/module/%s", name);
-	if (access(directory, F_OK))
-		return NULL;
-	file_read_line(version, sizeof(version), "%s/version", directory);
-	return version;
+	file_read_line(version, sizeof(version), "/sys/module/%s/version", name);
+	return file_exists("/sys/module/%s", name) ? version : NULL;
 }
 
 const char *patched_installed_version(const char *name, const char *release)
 {
-	char command[NAME_MAX + 100];
-	static char version[64];
+	static char version[VERSION_SIZE];
 
-	snprintf(command, sizeof(command), "/sbin/modinfo -k '%s' -F version %s 2>/dev/null",
-		 release, name);
-	run_shell_command(command, version, sizeof(version));
+	read_module_info(release, name, "version", version);
 	return version;
 }
 

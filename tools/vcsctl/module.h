@@ -3,8 +3,6 @@
 #ifndef VCSCTL_MODULE_H
 #define VCSCTL_MODULE_H
 
-#include <stdbool.h>
-
 /* Whether all VCS kernel modules are installed for kernel @release. */
 bool modules_are_installed(const char *release);
 /* Returns the release that GRUB boots instead of the newest kernel, or "". */

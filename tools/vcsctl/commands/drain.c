@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl node drain: migrate the guests away, unmount GFS2, and leave the cluster. */
-#include "vcsctl/cluster_lock.h"
+#include "cluster_lock.h"
 #include "vcsctl/model/query.h"
 #include "vcsctl/module.h"
 #include "commands.h"

@@ -20,7 +20,7 @@
 #include <sys/wait.h>
 #include "lib/sys/clock.h"
 #include "lib/sys/subreaper.h"
-#include "vcsctl/cluster_lock.h"
+#include "cluster_lock.h"
 #include "vcsctl/model/query.h"
 #include "commands.h"
 

@@ -5,8 +5,9 @@
 #ifndef VCSCTL_CLUSTER_LOCK_H
 #define VCSCTL_CLUSTER_LOCK_H
 
+#include <libvcs.h>
 #include <pthread.h>
-#include "vcsctl.h"
+#include "vcsctl/cli/cli.h"
 
 /*
  * While the lock is held, only @thread calls into @listener or accesses @holder, @is_local and

@@ -4,21 +4,18 @@
  * vcs_listener_set_dirty(), so the node is not fenced if the process is killed. A separate thread
  * runs the listener's callbacks, so the lock holder may block without stalling the group.
  */
-#include <errno.h>
 #include <poll.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
-#include "lib/sys/clock.h"
 #include "cluster_lock.h"
-#include "node_name.h"
+#include "vcsctl/model/query.h"
 
-#define LOCK_TIMEOUT_S	30
+#define LOCK_TIMEOUT_MS	30'000
 
 uint32_t group_oldest_member(const struct vcs_change *change)
 {
-	const struct vcs_group_member *m, *oldest = change->members;
+	const struct vcs_group_member *oldest = change->members;
 
-	for (m = change->members; m < change->members + change->nr_members; m++)
+	for_each_in(m, change->members, change->nr_members)
 		if (m->joined_seq < oldest->joined_seq)
 			oldest = m;
 	return oldest->nodeid;
@@ -34,17 +31,15 @@ static void on_group_start(struct vcs_listener *listener, const struct vcs_chang
 	vcs_listener_done(listener, change->id, 0);
 }
 
-static void on_group_stop(struct vcs_listener *listener, void *arg)
+static void on_group_stop(struct vcs_listener *listener, void *)
 {
-	(void)arg;
 	vcs_listener_stopped(listener);
 }
 
-static void on_group_ended(struct vcs_listener *listener, int error, void *arg)
+static void on_group_ended(struct vcs_listener *listener, int, void *arg)
 {
 	struct cluster_lock *lock = arg;
 
-	(void)error;
 	lock->ended = *vcs_listener_error(listener);
 	vcs_unregister_listener(listener);
 }
@@ -64,12 +59,14 @@ static void *lock_dispatch_thread(void *arg)
 
 static int lock_acquire(struct vcsctl *ctl, struct cluster_lock *lock, const char *cluster)
 {
-	struct pollfd fd = { .fd = vcs_listener_fd(lock->listener), .events = POLLIN };
-	uint64_t end = now_ms() + LOCK_TIMEOUT_S * 1000, now;
+	struct wait wait = {
+		.timeout_ms = LOCK_TIMEOUT_MS, .interval_ms = LOCK_TIMEOUT_MS,
+		.wake_fd = vcs_listener_fd(lock->listener),
+	};
 
 	while (vcs_listener_dispatch(lock->listener) != -ESTALE && !lock->holder &&
-	       !lock->ended.err && (now = now_ms()) < end)
-		poll(&fd, 1, end - now);
+	       !lock->ended.err && wait_more(&wait))
+		;
 	if (lock->ended.err)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "cannot take the cluster-wide lock for \"vcsctl %s\": %s",
