@@ -47,7 +47,7 @@ $(call tests_of,watchdogd): $(unit)/vcs-watchdogd.a
 $(unit)/lib/text_test: $(unit)/vcsctl.a
 
 # These tests run whole commands in vcsctl/world.c.
-command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check fence query)
+command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check query)
 $(command_tests): $(unit)/vcsctl/world.o
 
 # test_scenarios.py runs vcsctl's own main() in this program.
@@ -94,9 +94,9 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
 $(unit)/vcsctl/multipath_test: mocked += open ioctl check_report
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect record_fetch nodelist_get
-$(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
-	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \
-	declared_off_hold declared_off_add dlm_reports_walk
+$(unit)/vcsctl/override_test: mocked += record_fetch nodelist_read icmp_find_reachable \
+	packet_open_sniffer_socket poll journal_activity_find distrust_lookup declared_off_hold \
+	declared_off_add dlm_reports_walk
 $(command_tests): mocked += isatty icmp_probe_all conf_locate \
 	override_verify_and_fence override_verify_single_node_join next_kernel_without_modules
 $(unit)/vcsctl/patched_modules_test: mocked += geteuid glob uname check_report \

@@ -78,14 +78,15 @@ def test_nodes_without_a_plug_are_reported_as_unfenceable(shell, configure):
 def test_nodes_are_shown_and_selected_by_name(shell, configure, write):
     agent = configure('exit 0', '[default]\nagent={agent}\n[node 1]\nplug=7\n[node 2]\nplug=7\n'
                       '[node 3]\nplug=9\n')
-    write('alpha.conf', '[node 1]\nname = ant\n[node 2]\n[node 3]\nname = cat.example.org\n')
+    write('alpha.conf', '[node 1]\nname = ant\naddress = 192.0.2.1\n[node 2]\naddress = 192.0.2.2\n'
+                        '[node 3]\nname = cat.example.org\naddress = 192.0.2.3\n')
     assert f'node 2: {agent}: WRONG: [node 1] (ant) has the same' in shell(CHECK, status=1)
     for node in 'Cat', '3':
         assert shell(f'{CHECK} {node}').strip() == \
             f'cat.example.org (ID 3): {agent}: ok, the node is on'
     assert 'has no device for node "ca"' in shell(f'{CHECK} ca', status=1)
     # [node 3] in fence.conf could now refer to either cluster, so no name is shown.
-    write('beta.conf', '[node 3]\nname = cow\n')
+    write('beta.conf', '[node 3]\nname = cow\naddress = 192.0.2.3\n')
     assert shell(f'{CHECK} 3').startswith('node 3: ')
 
 

@@ -16,7 +16,7 @@
 #include "lib/disk/heartbeat.h"
 #include "lib/cluster/dlm_state.h"
 #include "lib/disk/gfs2_layout.h"
-#include "vcsctl/fence/journal_activity.h"
+#include "vcsctl/commands/journal_activity.h"
 #include "test.h"
 
 enum behaviour { EMPTY, NO_MEDIUM, OPEN_FAILS, READ_FAILS, ONLY_SUPERBLOCK, DAMAGED, INTACT };
@@ -36,6 +36,7 @@ static unsigned int now, commit_interval;
 /* Bitmap of the nodes that write disk heartbeats. The other nodes stopped long ago. */
 static unsigned int beating;
 static struct cluster_snapshot snapshot;
+static struct filesystem_list filesystems;
 /* The only GFS2 entry in /etc/fstab, if @fstab_source is set. */
 static const char *fstab_source;
 static dev_t fstab_device;
@@ -153,7 +154,8 @@ static void add_device(const char *path, enum behaviour behaviour, bool has_hold
 
 static struct journal_activity scan_devices(const char *cluster)
 {
-	const struct journal_watch watch = { .cluster = cluster };
+	static const struct cluster_snapshot none;
+	const struct journal_watch watch = { cluster, 0, &none, &filesystems };
 	struct journal_activity activity;
 
 	assert_int_equal(journal_activity_find(&watch, &activity), 0);
@@ -190,12 +192,9 @@ static void read_error_after_superblock_is_reported(void **state)
 
 static void damaged_filesystem_is_reported(void **state)
 {
-	const struct journal_watch watch = { .cluster = "alpha", .found = json_object() };
-	struct journal_activity activity;
-
 	add_device("sda", DAMAGED, false);
-	assert_int_equal(journal_activity_find(&watch, &activity), 0);
-	assert_true(json_is_false(json_object_get(watch.found, "data")));
+	scan_devices("alpha");
+	assert_false(find_filesystem(filesystems, "data")->journals_located);
 }
 
 static bool fstab_entry_is_reported_unavailable(dev_t device)
@@ -222,38 +221,34 @@ static void fstab_entry_is_reported_unless_its_device_has_gfs2(void **state)
 static void setup_cluster_snapshot(void)
 {
 	add_device("sda", INTACT, false);
-	snapshot = (struct cluster_snapshot){
-		.cluster = json_pack("{s:i, s:b}", "local_node", 1, "quorate", true),
-		.members = json_pack("[{s:i, s:s}]", "nodeid", 2, "node_state", "member"),
-		.groups = json_array(),
-		.reports = json_array(),
-	};
+	snapshot = (struct cluster_snapshot){ .cluster = { .local_node = 1, .quorate = true } };
+	*list_add(snapshot.members) = (struct member_info){ .nodeid = 2, .state = VCS_NODE_MEMBER };
 	unclean = 0;
 	beating = 0;
 	commit_interval = 1;
 }
 
-static void add_mount(const char *group, int nodeid, const char *phase)
+static void add_mount(const char *group, int nodeid, enum vcs_group_phase phase)
 {
-	json_array_append_new(snapshot.groups,
-			      json_pack("{s:s, s:i, s:o, s:s}", "listener", group, "nodeid", nodeid,
-					"incarnation", json_sprintf("i%d", nodeid),
-					"group_phase", phase));
+	struct group_info *member = list_add(snapshot.groups);
+
+	strcpy(member->name, group);
+	member->nodeid = nodeid;
+	member->phase = phase;
 }
 
 static void report_journal_id(int nodeid, const char *filesystem, int journal)
 {
-	json_array_append_new(snapshot.reports,
-			      json_pack("{s:i, s:o}", "nodeid", nodeid, "report",
-					json_sprintf("- end" DLM_JOURNAL_KEY "%d",
-						     dlm_journal_key(filesystem), journal)));
+	*list_add(snapshot.reports) = (struct dlm_report){
+		nodeid, format("- end" DLM_JOURNAL_KEY "%d", dlm_journal_key(filesystem), journal),
+	};
 }
 
 /* @journals: bitmap of the journals that are being written */
 static struct journal_activity watch_journals(unsigned int journals)
 {
 	const struct journal_watch watch = {
-		.cluster = "alpha", .seconds = JOURNAL_WATCH_LONG_S, .snapshot = &snapshot,
+		"alpha", JOURNAL_WATCH_LONG_S, &snapshot, &filesystems,
 	};
 	struct journal_activity activity;
 
@@ -266,8 +261,8 @@ static struct journal_activity watch_journals(unsigned int journals)
 static void missing_node_writes_are_detected_despite_idle_peer(void **state)
 {
 	setup_cluster_snapshot();
-	add_mount("dlm:data", 2, "stopped");
-	add_mount("dlm:data", 3, "failed");
+	add_mount("dlm:data", 2, VCS_GROUP_STOPPED);
+	add_mount("dlm:data", 3, VCS_GROUP_FAILED);
 	report_journal_id(2, "data", 1);
 	report_journal_id(3, "data", 2);
 	assert_string_equal(watch_journals(1 << 1).active, "");
@@ -279,8 +274,8 @@ static void missing_node_writes_are_detected_despite_idle_peer(void **state)
 static void writes_are_reported_if_journal_of_live_peer_is_unknown(void **state)
 {
 	setup_cluster_snapshot();
-	add_mount("dlm:data", 2, "stopped");
-	add_mount("dlm:data", 3, "failed");
+	add_mount("dlm:data", 2, VCS_GROUP_STOPPED);
+	add_mount("dlm:data", 3, VCS_GROUP_FAILED);
 	assert_string_equal(watch_journals(0).active, "");
 	assert_string_equal(watch_journals(1 << 0).active, "alpha:data");
 	assert_int_equal(watch_journals(1 << 0).possible_owner, 2);
@@ -289,17 +284,17 @@ static void writes_are_reported_if_journal_of_live_peer_is_unknown(void **state)
 static void one_active_journal_per_live_mount_is_allowed_only_with_quorum(void **state)
 {
 	setup_cluster_snapshot();
-	add_mount("dlm:data", 2, "running");
+	add_mount("dlm:data", 2, VCS_GROUP_RUNNING);
 	assert_string_equal(watch_journals(1 << 0).active, "");
 	assert_string_equal(watch_journals(1 << 0 | 1 << 1).active, "alpha:data");
-	json_object_set_new(snapshot.cluster, "quorate", json_false());
+	snapshot.cluster.quorate = false;
 	assert_string_equal(watch_journals(1 << 0).active, "alpha:data");
 }
 
 static void writes_are_not_attributed_to_peer_on_another_filesystem(void **state)
 {
 	setup_cluster_snapshot();
-	add_mount("dlm:other", 2, "running");
+	add_mount("dlm:other", 2, VCS_GROUP_RUNNING);
 	report_journal_id(2, "other", 0);
 	assert_string_equal(watch_journals(1 << 0).active, "alpha:data");
 }
@@ -307,7 +302,7 @@ static void writes_are_not_attributed_to_peer_on_another_filesystem(void **state
 static void late_commit_to_a_clean_journal_is_detected(void **state)
 {
 	setup_cluster_snapshot();
-	add_mount("dlm:data", 3, "failed");
+	add_mount("dlm:data", 3, VCS_GROUP_FAILED);
 	commit_interval = 30;
 	assert_string_equal(watch_journals(1 << 2).active, "alpha:data");
 }
@@ -334,7 +329,7 @@ static void write_local_gfs2_status(int no_journal_id, int live)
 static void writes_are_attributed_to_local_mount_only_if_journal_is_live(void **state)
 {
 	setup_cluster_snapshot();
-	add_mount("dlm:data", 3, "failed");
+	add_mount("dlm:data", 3, VCS_GROUP_FAILED);
 	assert_int_equal(system("mkdir -p alpha:data/lock_module"), 0);
 	assert_int_equal(system("echo 0 >alpha:data/lock_module/jid"), 0);
 	write_local_gfs2_status(1, 0);
@@ -348,7 +343,7 @@ static void writes_are_attributed_to_local_mount_only_if_journal_is_live(void **
 static void writes_are_not_attributed_to_withdrawn_peer(void **state)
 {
 	setup_cluster_snapshot();
-	add_mount("dlm:data", 2, "withdrawn");
+	add_mount("dlm:data", 2, VCS_GROUP_WITHDRAWN);
 	assert_string_equal(watch_journals(1 << 1).active, "alpha:data");
 	report_journal_id(2, "data", 1);
 	assert_string_equal(watch_journals(1 << 1).active, "alpha:data");
@@ -362,9 +357,9 @@ static void only_heartbeats_of_missing_nodes_are_reported(void **state)
 	beating |= 1 << 3;
 	assert_string_equal(watch_journals(0).active, "alpha:data");
 	assert_int_equal(watch_journals(0).heartbeat_node, 3);
-	snapshot.running_peers = json_pack("[i]", 4);
+	*list_add(snapshot.running_peers) = 4;
 	assert_int_equal(watch_journals(0).heartbeat_node, 3);
-	snapshot.running_peers = json_pack("[i, i]", 4, 3);
+	*list_add(snapshot.running_peers) = 3;
 	assert_string_equal(watch_journals(0).active, "");
 }
 

@@ -3,7 +3,8 @@
  * Tests how an override (a manual fence confirmation or forced quorum) uses the fence devices to
  * verify that a node is off. If the devices cannot verify that, vcsctl must watch the GFS2 journals
  * for JOURNAL_WATCH_LONG_S. The plug name of a simulated device begins with the device's state:
- * "off", "on", "killed" or "broken".
+ * "off", "on", "killed" or "broken". What needs no disk and only one missing node is tested in
+ * scenarios/fence.txt.
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -12,11 +13,11 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "lib/cluster/nodelist.h"
 #include "lib/fence/agent.h"
 #include "lib/sys/file.h"
-#include "vcsctl/nodelist/nodelist.h"
-#include "vcsctl/fence/journal_activity.h"
-#include "vcsctl/fence/override.h"
+#include "vcsctl/commands/journal_activity.h"
+#include "vcsctl/commands/override.h"
 #include "test.h"
 
 static char directory[32];
@@ -24,10 +25,10 @@ static const char *distrusted_device;
 static unsigned int watched_seconds;
 /* The node that was last passed to declared_off_hold(), and to declared_off_add(). */
 static uint32_t recorded_node;
-static json_t *groups, *members;
+static struct vcsctl ctl = { .client = (struct vcs_client *)&ctl };
 static struct nodelist kernel_nodelist;
 static bool is_quorate;
-static const char *cluster_state;
+static enum vcs_cluster_state cluster_state;
 /* The peers whose disk heartbeats the last journal watch was told to ignore, as a bitmap. */
 static unsigned int ignored_peers;
 static int failure_timeout_ms;
@@ -37,32 +38,33 @@ static int sending_fd;
 /* The address family of the link on which @pinged_node replies. */
 static int pinged_family;
 
-json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
-			       struct vcs_error *e)
+/* The kernel has the cluster, but neither members nor groups. */
+void *__wrap_record_fetch(struct vcsctl *, const struct record_type *type, const char *, bool,
+			  size_t *nr, struct vcs_error *e)
 {
-	if (cmd == VCS_CMD_GET_NODE && members)
-		return json_incref(members);
-	return cmd == VCS_CMD_GET_GROUP && groups ? json_incref(groups) : json_array();
+	struct cluster_info *cluster = NULL;
+
+	*e = (struct vcs_error){};
+	*nr = 0;
+	if (type == &cluster_type) {
+		*array_add(cluster, *nr) = (struct cluster_info){
+			.local_node = 1, .quorate = is_quorate, .expected_votes = 3, .quorum = 2,
+			.state = cluster_state, .failure_timeout_ms = failure_timeout_ms,
+		};
+	}
+	return cluster;
 }
 
-json_t *__wrap_vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
-{
-	return json_pack("{s:i, s:b, s:i, s:i, s:s, s:i}", "local_node", 1, "quorate", is_quorate,
-			 "expected_votes", 3, "quorum", 2, "state", cluster_state,
-			 "failure_timeout_ms", failure_timeout_ms);
-}
-
-int __wrap_nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist)
+int __wrap_nodelist_read(struct nodelist *nodelist, struct vcs_client *, const char *)
 {
 	*nodelist = kernel_nodelist;
-	json_incref(nodelist->user_data);
 	return 0;
 }
 
-int __wrap_icmp_find_reachable(const struct cluster_node *nodes, size_t nr)
+int __wrap_icmp_find_reachable(const struct link_addr *addrs, size_t nr)
 {
 	for (size_t i = 0; i < nr; i++)
-		if (nodes[i].nodeid == pinged_node && nodes[i].family == pinged_family)
+		if (*addrs[i].addr.s6_addr == pinged_node && addrs[i].family == pinged_family)
 			return i + 1;
 	return 0;
 }
@@ -87,16 +89,11 @@ int __wrap_poll(struct pollfd *fds, nfds_t nr, int timeout)
 int __wrap_journal_activity_find(const struct journal_watch *watch,
 				 struct journal_activity *activity)
 {
-	const json_t *peer;
-	size_t i;
-
 	ignored_peers = 0;
-	if (watch->snapshot)
-		json_array_foreach(watch->snapshot->running_peers, i, peer)
-			ignored_peers |= 1U << json_integer_value(peer);
-	*activity = (struct journal_activity){ 0 };
-	if (watch->found)
-		json_object_set_new(watch->found, "visible", json_true());
+	for_each(peer, watch->snapshot->running_peers)
+		ignored_peers |= 1U << *peer;
+	*activity = (struct journal_activity){};
+	*list_add(*watch->found) = (struct found_filesystem){ "visible", true };
 	watched_seconds = watch->seconds;
 	return 0;
 }
@@ -171,7 +168,6 @@ static const char *agent_runs(void)
 static void verify_node_is_off(const char *left, const char *right, const char *distrusted)
 {
 	FILE *file = begin_fence_conf();
-	struct vcsctl ctl = { 0 };
 	uint32_t nodeid = 3;
 
 	fprintf(file, "[node 3]\nleft.plug=%s\nright.plug=%s\nlevel=left right\n", left, right);
@@ -207,33 +203,6 @@ static void distrusted_device_is_not_used(void **state)
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
-/* Returns the result of an override if the missing node 3 and node @other are in @group. */
-static int run_override_with_group(const char *group, int other)
-{
-	struct vcsctl ctl = { 0 };
-	uint32_t nodeid = 3;
-	int ret;
-
-	groups = json_pack("[{s:s, s:i}, {s:s, s:i}]", "listener", group, "nodeid", 3,
-			   "listener", group, "nodeid", other);
-	ret = override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1);
-	json_decref(groups);
-	groups = NULL;
-	return ret;
-}
-
-static void disk_access_is_required_only_for_gfs2_lockspaces(void **state)
-{
-	/* Disk access is needed only if the fence devices cannot verify that the node is off. */
-	verify_node_is_off("off", "broken", "");
-	assert_int_equal(run_override_with_group("dlm:data", 2), VCSCTL_ERROR);
-	assert_int_equal(run_override_with_group("dlm:data", 1), VCSCTL_OK);
-	assert_int_equal(run_override_with_group("dlm:lvm_pool", 2), VCSCTL_OK);
-	assert_int_equal(run_override_with_group("dlm:0123456789ABCDEF0123456789ABCDEF", 2),
-			 VCSCTL_OK);
-	assert_int_equal(run_override_with_group("guests", 2), VCSCTL_OK);
-}
-
 /* Returns true if an override prints @warning. Node 3's right power supply has the plug @plug. */
 static bool override_prints(const char *warning, const char *plug)
 {
@@ -249,14 +218,6 @@ static bool override_prints(const char *warning, const char *plug)
 	warns = strstr(text, warning);
 	free(text);
 	return warns;
-}
-
-static void override_warns_if_a_node_is_not_verified_to_be_off(void **state)
-{
-	static const char warning[] = "warning: not every node was verified to be off";
-
-	assert_true(override_prints(warning, "broken"));
-	assert_false(override_prints(warning, "off"));
 }
 
 static const char *report_of_node_3;
@@ -292,7 +253,6 @@ static int verify_two_nodes_off_with(const char *levels, const char *left, const
 {
 	static const uint32_t nodeids[] = { 2, 3 };
 	FILE *file = begin_fence_conf();
-	struct vcsctl ctl = { 0 };
 
 	fprintf(file, "[node 2]\nleft.plug=%s\nright.plug=%s\n%s\n"
 		"[node 3]\nleft.plug=off3\nlevel=left\n", left, right, levels);
@@ -300,8 +260,9 @@ static int verify_two_nodes_off_with(const char *levels, const char *left, const
 	kernel_nodelist.nr = ARRAY_SIZE(nodeids);
 	for (size_t i = 0; i < ARRAY_SIZE(nodeids); i++)
 		kernel_nodelist.nodes[i] = (struct cluster_node){
-			.nodeid = nodeids[i], .votes = 1, .family = AF_INET,
-			.addr.s6_addr = { nodeids[i] }, .links.addr[1].family = AF_INET6,
+			.nodeid = nodeids[i], .votes = 1,
+			.links = { { AF_INET, .addr.s6_addr = { nodeids[i] } },
+				   { AF_INET6, .addr.s6_addr = { nodeids[i] } } },
 		};
 	return override_verify_and_fence(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
 }
@@ -317,10 +278,10 @@ static void joining_node_ignores_disk_heartbeats_only_of_other_running_peers(voi
 	kernel_nodelist.nr = 3;
 	for (uint32_t i = 0; i < 3; i++)
 		kernel_nodelist.nodes[i] = (struct cluster_node){
-			.nodeid = i + 2, .family = AF_INET, .addr.s6_addr = { i + 2 },
-			.links.state[0] = i < 2 ? VCS_LINK_UP : VCS_LINK_UNKNOWN,
+			.nodeid = i + 2, .links[0] = { AF_INET, .addr.s6_addr = { i + 2 } },
+			.link_states[0] = i < 2 ? VCS_LINK_UP : VCS_LINK_UNKNOWN,
 		};
-	cluster_state = "joining";
+	cluster_state = VCS_CLUSTER_JOINING;
 	verify_node_is_off("off", "off", "");
 	assert_int_equal(ignored_peers, 0);
 
@@ -328,7 +289,7 @@ static void joining_node_ignores_disk_heartbeats_only_of_other_running_peers(voi
 	verify_node_is_off("off", "off", "");
 	assert_int_equal(ignored_peers, 1 << 2);
 
-	cluster_state = "member";
+	cluster_state = VCS_CLUSTER_MEMBER;
 	verify_node_is_off("off", "off", "");
 	assert_int_equal(ignored_peers, 0);
 }
@@ -396,17 +357,6 @@ static void override_is_refused_if_node_answers_ping_on_link_1(void **state)
 	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_ERROR);
 }
 
-static void override_is_refused_on_a_witness(void **state)
-{
-	FILE *file = begin_fence_conf();
-	struct vcsctl ctl = { 0 };
-	uint32_t nodeid = 3;
-
-	fputs("[node 1]\nwitness=1\n", file);
-	fclose(file);
-	assert_int_equal(override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_ERROR);
-}
-
 static void override_is_refused_if_any_node_sends_packets(void **state)
 {
 	for (sending_node = 2; sending_node <= 3; sending_node++) {
@@ -415,65 +365,9 @@ static void override_is_refused_if_any_node_sends_packets(void **state)
 	}
 }
 
-static void outdated_fence_conf_is_not_used(void **state)
-{
-	kernel_nodelist.user_data = json_pack("{s:{si}, si}", "2", "at", 1, "disk_digest", 1234);
-	kernel_nodelist.config_version = 2;
-	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
-	assert_string_equal(agent_runs(), "");
-	/* Nodelist version 2 does not change fence.conf. */
-	kernel_nodelist.stored_version = 1;
-	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
-	assert_non_null(strstr(agent_runs(), " off;"));
-	json_decref(kernel_nodelist.user_data);
-}
-
-/*
- * Returns the result of an override for node 3. Node @survivor is in @group, and its fence device
- * has the given @type. The local node is node 1.
- */
-static int override_with_survivor(int survivor, const char *type, const char *group)
-{
-	FILE *file = begin_fence_conf();
-	struct vcsctl ctl = { 0 };
-	uint32_t nodeid = 3;
-	int ret;
-
-	fprintf(file, "[device own]\nagent=/bin/false\ntype=%s\n"
-		"[node %d]\nown.plug=on\nlevel=own\n[node 3]\nleft.plug=off\nlevel=left\n", type,
-		survivor);
-	fclose(file);
-	groups = json_pack("[{s:s, s:i}]", "listener", group, "nodeid", survivor);
-	ret = override_verify_and_fence(&ctl, "./alpha.conf", &nodeid, 1);
-	json_decref(groups);
-	groups = NULL;
-	return ret;
-}
-
-static void override_is_refused_if_local_gfs2_may_be_storage_fenced(void **state)
-{
-	assert_int_equal(override_with_survivor(1, "storage", "dlm:visible"), VCSCTL_OK);
-	is_quorate = false;
-	assert_int_equal(override_with_survivor(1, "storage", "dlm:visible"), VCSCTL_ERROR);
-	assert_string_equal(agent_runs(), "");
-	assert_int_equal(override_with_survivor(1, "storage", "guests"), VCSCTL_OK);
-	assert_int_equal(override_with_survivor(1, "power", "dlm:visible"), VCSCTL_OK);
-}
-
-static void override_is_refused_if_live_peer_may_be_storage_fenced(void **state)
-{
-	is_quorate = false;
-	assert_int_equal(override_with_survivor(2, "storage", "dlm:visible"), VCSCTL_OK);
-	members = json_pack("[{s:i, s:s}]", "nodeid", 2, "node_state", "member");
-	assert_int_equal(override_with_survivor(2, "storage", "dlm:visible"), VCSCTL_ERROR);
-	assert_int_equal(override_with_survivor(2, "power", "dlm:visible"), VCSCTL_OK);
-	json_decref(members);
-	members = NULL;
-}
-
 static int reset_cluster(void **state)
 {
-	cluster_state = "member";
+	cluster_state = VCS_CLUSTER_MEMBER;
 	memset(&kernel_nodelist, 0, sizeof(kernel_nodelist));
 	is_quorate = true;
 	distrusted_device = "";
@@ -504,8 +398,6 @@ int main(void)
 		TEST(power_off_is_verified_only_if_all_devices_report_off),
 		TEST(distrusted_device_is_not_used),
 		TEST(journals_are_watched_for_longer_than_the_failure_timeout),
-		TEST(disk_access_is_required_only_for_gfs2_lockspaces),
-		TEST(override_warns_if_a_node_is_not_verified_to_be_off),
 		TEST(override_warns_of_a_node_without_dlmd),
 		TEST(journal_watch_is_short_only_if_all_nodes_are_verified_off),
 		TEST(joining_node_ignores_disk_heartbeats_only_of_other_running_peers),
@@ -515,11 +407,7 @@ int main(void)
 		TEST(nodes_are_recorded_as_off_only_if_the_checks_pass),
 		TEST(override_is_refused_if_any_node_answers_ping),
 		TEST(override_is_refused_if_node_answers_ping_on_link_1),
-		TEST(override_is_refused_on_a_witness),
 		TEST(override_is_refused_if_any_node_sends_packets),
-		TEST(outdated_fence_conf_is_not_used),
-		TEST(override_is_refused_if_local_gfs2_may_be_storage_fenced),
-		TEST(override_is_refused_if_live_peer_may_be_storage_fenced),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

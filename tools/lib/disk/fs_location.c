@@ -14,8 +14,7 @@
 #include "identity.h"
 #include "paths.h"
 
-/* Before the heartbeats and the marker, in the space that mkfs.gfs2 fills with zeros. */
-#define RECORD_OFFSET	(GFS2_SB_ADDR * GFS2_BASIC_BLOCK - 3 * DISK_ALIGN)
+#define RECORD_OFFSET	(DISK_BLOCK_LOCATION * DISK_ALIGN)
 #define RECORD_MAGIC	"vcs location"
 #define RECORD_VERSION	1
 

@@ -11,6 +11,18 @@
 #define DISK_ALIGN	4096
 #define DISK_PATH_MAX	256
 
+/*
+ * The blocks of DISK_ALIGN bytes before the superblock, which mkfs.gfs2 fills with zeros. Each use
+ * has a block of its own, because a block is always written as a whole.
+ */
+enum disk_block : unsigned int {
+	DISK_BLOCK_WRITE_PROBE = 12,	/* "vcsctl fence test" writes back what it has read */
+	DISK_BLOCK_LOCATION,		/* fs_location.h */
+	DISK_BLOCK_HEARTBEATS,		/* heartbeat.h */
+	DISK_BLOCK_MARKER,		/* gfs2.ko detects a copied disk with it */
+	DISK_BLOCK_SUPER,
+};
+
 /* An open block device. On failure, its operations return false and set errno. */
 struct disk {
 	uint64_t size;

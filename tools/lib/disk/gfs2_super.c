@@ -9,6 +9,8 @@
 
 #define SUPERBLOCK_OFFSET	(GFS2_SB_ADDR * GFS2_BASIC_BLOCK)
 
+static_assert(SUPERBLOCK_OFFSET == DISK_BLOCK_SUPER * DISK_ALIGN);
+
 bool gfs2_super_read_disk(struct disk *disk, struct gfs2_super *super)
 {
 	alignas(DISK_ALIGN) union {

@@ -2,11 +2,6 @@
 /*
  * The on-disk format of the disk heartbeats, which vcs-dlmd writes and vcsctl watches.
  *
- * The heartbeats have a block of their own in the space before the superblock, which mkfs.gfs2
- * fills with zeros and GFS2 never uses. They cannot share the adjacent block, which holds the disk
- * marker, because rewriting that block for a heartbeat could overwrite a new marker, or look like a
- * change of the marker.
- *
  * A disk may have sectors of 4 KiB, so a node reads the whole block, changes its own slot, and
  * writes the block back. If two nodes do this at the same time, one heartbeat can be lost. That is
  * harmless, because another heartbeat soon follows.
@@ -20,7 +15,7 @@
 #include <linux/gfs2_ondisk.h>
 #include "gfs2_disk.h"
 
-#define HEARTBEAT_OFFSET	(GFS2_SB_ADDR * GFS2_BASIC_BLOCK - 2 * DISK_ALIGN)
+#define HEARTBEAT_OFFSET	(DISK_BLOCK_HEARTBEATS * DISK_ALIGN)
 #define HEARTBEAT_MAGIC		0x76637368	/* "vcsh" */
 #define HEARTBEAT_SLOTS		256
 

@@ -10,7 +10,7 @@
 #include "lib/sys/file.h"
 #include "lib/cluster/group_members.h"
 #include "lib/disk/reserved_disks.h"
-#include "vcsctl/fence/reserve_test.h"
+#include "lib/fence/record.h"
 #include "vcsctl/status/status.h"
 #include "check.h"
 
@@ -213,6 +213,20 @@ static void check_fence_devices(struct check *check, const struct config *config
 	while (nr--)
 		target_free(targets[nr]);
 	free(targets);
+}
+
+static bool cluster_uses_reservations(struct vcsctl *ctl, const char *cluster)
+{
+	struct vcs_error e;
+	json_t *method, *methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD, cluster, &e);
+	bool found = false;
+	size_t i;
+
+	json_array_foreach(methods, i, method)
+		found |= !strcmp(vcs_json_str(method, "method"), RESERVE_METHOD) &&
+			 strcmp(vcs_json_str(method, "unfence_state"), "none");
+	json_decref(methods);
+	return found;
 }
 
 static void check_reservations_tested(struct check *check)

@@ -10,7 +10,7 @@
 #include "lib/sys/file.h"
 #include "lib/sys/virtual_host.h"
 #include "service/store.h"
-#include "vcsctl/fence/override.h"
+#include "override.h"
 #include "vcsctl/model/brief.h"
 #include "commands.h"
 #include "join.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl node remove and quorum force: the commands that make a cluster do without some nodes. */
-#include "vcsctl/fence/override.h"
+#include "override.h"
 #include "change.h"
 #include "commands.h"
 
