@@ -26,14 +26,16 @@ void service_set_status(const char *status, const char *reason)
  */
 static int lock_instance(struct conf *conf)
 {
+	struct flock lock = { .l_type = F_WRLCK };
 	struct stat netns = {};
 
 	stat("/proc/self/ns/net", &netns);
 	mkdir(RUN_DIR, 0755);
-	autofree char *path = format(RUN_DIR "/%s.%ju.lock", conf->cluster, (uintmax_t)netns.st_ino);
+	autofree char *path = format(RUN_DIR "/%s.%ju.lock", conf->cluster,
+				     (uintmax_t)netns.st_ino);
 	int fd = file_open(O_RDWR | O_CREAT, "%s", path);
 
-	if (fd >= 0 && !fcntl(fd, F_SETLK, &(struct flock){ .l_type = F_WRLCK }))
+	if (fd >= 0 && !fcntl(fd, F_SETLK, &lock))
 		return 0;
 	if (fd >= 0 && errno == EAGAIN)
 		return conf_fail(conf, EBUSY,
@@ -58,11 +60,12 @@ int service_start(struct service *service, struct conf *conf, uint32_t local)
 	*service = (struct service){ .conf = conf, .signal_fd = signalfd(-1, &stop, SFD_CLOEXEC) };
 	if (service->signal_fd < 0)
 		return conf_fail(conf, EIO, "cannot wait for signals: %m");
-	if (lock_instance(conf))
-		return EBUSY;
+	int err = lock_instance(conf);
+
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	responders_start(conf->path, local);
-	return 0;
+	if (!err)
+		responders_start(conf->path, local);
+	return err;
 }
 
 /*
@@ -86,13 +89,14 @@ static int store_nodelist(struct service *service, const struct nodelist *nodeli
 			  struct vcs_client *client)
 {
 	struct conf *conf = service->conf;
+	int err = nodelist->config_version ? store_nodelist_files(conf, nodelist) : 0;
 
-	if (nodelist->config_version && store_nodelist_files(conf, nodelist)) {
+	if (err) {
 		if (strcmp(service->logged_error, conf->error))
 			fprintf(stderr, "%s: cannot store the nodelist: %s\n", conf->cluster,
 				conf->error);
 		strcpy(service->logged_error, conf->error);
-		return EIO;
+		return err;
 	}
 	*service->logged_error = '\0';
 	return store_notify_kernel(conf, nodelist, client);
@@ -124,7 +128,8 @@ static bool try_leave_after_removal(struct service *service, struct vcs_client *
 			"%s: this node was removed from the nodelist, and will leave once its own cluster filesystems are unmounted and its cluster services have stopped\n",
 			cluster);
 	service->has_logged_removal = true;
-	service_set_status("removed", "unmount the cluster filesystems so that this node can leave");
+	service_set_status("removed",
+			   "unmount the cluster filesystems so that this node can leave");
 	vcs_client_begin(client, VCS_CMD_LEAVE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	vcs_client_call(client, NULL, NULL);

@@ -88,8 +88,10 @@ static int store_fence_sections(struct conf *conf, const struct nodelist *nodeli
 			/* Until its removal is complete, a node may still have to be fenced. */
 			if (nodelist_change_in_progress(nodelist) && !json_object_size(new))
 				continue;
-			if (fence_sections_import(conf, node->nodeid, new))
-				return EIO;
+			int err = fence_sections_import(conf, node->nodeid, new);
+
+			if (err)
+				return err;
 		}
 	}
 	return 0;
@@ -156,8 +158,10 @@ static int store_conf_file(struct conf *conf, const struct nodelist *nodelist)
 
 	if (!text)
 		return conf_fail(conf, EIO, "%.200s: %m", conf->path);
-	if (conf_parse(conf, text))
-		return EINVAL;
+	int err = conf_parse(conf, text);
+
+	if (err)
+		return err;
 	edit_disk_lines(&text, conf, nodelist);
 	conf_for_each_node(node, conf) {
 		autofree char *section = format("node %u", node->nodeid);
@@ -220,9 +224,10 @@ int store_notify_kernel(struct conf *conf, const struct nodelist *nodelist,
 	vcs_client_put_u64(client, VCS_A_CONFIG_VERSION, nodelist->config_version);
 	/* Without a disk list, a joining node gets no access, and a member keeps its old list. */
 	if (conf->disks && !nodelist_change_in_progress(nodelist)) {
+		const char *disks = nodelist_has_disk_digest(nodelist) ? conf->disks : "";
+
 		if (disk_digest_matches(nodelist, conf))
-			vcs_client_put_string(client, VCS_A_DISKS,
-					      nodelist_has_disk_digest(nodelist) ? conf->disks : "");
+			vcs_client_put_string(client, VCS_A_DISKS, disks);
 		else
 			fprintf(stderr,
 				"%s: the disk lines in %s differ from the cluster's disk list; copy them from another node, and restart vcs@%s\n",

@@ -63,12 +63,14 @@ static int check_record(const char *cluster, const char *ls_name, struct nodelis
 	nodelist_for_each(node, &copy)
 		if (copy.config_version)
 			node->links[0] = (struct link_addr){};
-	enum bootstrap_result result = bootstrap_record_check(cluster, copy.nodes, copy.nr, &omitted);
+	enum bootstrap_result result =
+		bootstrap_record_check(cluster, copy.nodes, copy.nr, &omitted);
 
 	explicit_bzero(&copy, sizeof(copy));
 	if (result == BOOTSTRAP_RECORD_DAMAGED)
 		return refuse_mount(EPERM, ls_name, BOOTSTRAP_RECORD_PATH
-				    " is damaged or unreadable; copy it from another node", cluster);
+				    " is damaged or unreadable; copy it from another node",
+				    cluster);
 	if (result == BOOTSTRAP_NODE_OMITTED)
 		return refuse_mount(EPERM, ls_name,
 				    "the nodelist omits node %u (%s); see vcs-dlmd(8)",

@@ -39,8 +39,9 @@ static const char *running_release(void)
 static bool read_module_info(const char *release, const char *name, const char *key,
 			     char value[VERSION_SIZE])
 {
+	static const char *const no_config[] = { NULL };
 	autofree char *directory = format("/lib/modules/%s", release);
-	auto_release(kmod_unref) struct kmod_ctx *kmod = kmod_new(directory, (const char *[]){ NULL });
+	auto_release(kmod_unref) struct kmod_ctx *kmod = kmod_new(directory, no_config);
 	auto_release(kmod_module_unref) struct kmod_module *module = NULL;
 	struct kmod_list *info = NULL, *entry;
 
@@ -48,7 +49,8 @@ static bool read_module_info(const char *release, const char *name, const char *
 	if (!kmod)
 		return false;
 	kmod_set_log_priority(kmod, 0);
-	if (kmod_module_new_from_name(kmod, name, &module) || kmod_module_get_info(module, &info) < 0)
+	if (kmod_module_new_from_name(kmod, name, &module) ||
+	    kmod_module_get_info(module, &info) < 0)
 		return false;
 	kmod_list_foreach(entry, info)
 		if (!strcmp(kmod_module_info_get_key(entry), key))

@@ -240,8 +240,10 @@ static void newest_default_section_is_applied(void **state)
 {
 	(void)state;
 	nodelist.config_version = 4;
-	json_auto_t *new = json_pack("{ss ss}", "node", "plug=1\n", "default", "agent = /bin/new\n");
-	json_auto_t *old = json_pack("{ss ss}", "node", "plug=3\n", "default", "agent = /bin/old\n");
+	json_auto_t *new = json_pack("{ss ss}", "node", "plug=1\n", "default",
+				     "agent = /bin/new\n");
+	json_auto_t *old = json_pack("{ss ss}", "node", "plug=3\n", "default",
+				     "agent = /bin/old\n");
 
 	nodelist_set_fence_sections(&nodelist, 1, new, 4);
 	nodelist_set_fence_sections(&nodelist, 3, old, 2);

@@ -41,9 +41,10 @@ static void valid_file_is_parsed(void **state)
 
 static void option_case_matters_only_to_a_separately_installed_provider(void **state)
 {
+	const char *text = "[cluster]\nFence=manual\nMotto=a\nprovider=other\n";
 	struct conf conf;
 
-	assert_int_equal(parse_conf(&conf, "[cluster]\nFence=manual\nMotto=a\nprovider=other\n"), 0);
+	assert_int_equal(parse_conf(&conf, text), 0);
 	assert_string_equal(conf.options[0].text, "fence=manual");
 	assert_string_equal(conf.options[1].text, "Motto=a");
 	conf_free(&conf);

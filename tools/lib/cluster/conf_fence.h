@@ -12,7 +12,7 @@
 #include <jansson.h>
 #include "conf.h"
 
-/* Set *@sections to the node's, or to NULL if it needs none. The caller frees it. Fails in @conf. */
+/* Set *@sections to a new object, or to NULL if the node needs none. Fails in @conf. */
 [[nodiscard]] int fence_sections_export(struct conf *conf, uint32_t nodeid, json_t **sections);
 /* Apply the received @sections to the local fence.conf. Fails in @conf. */
 [[nodiscard]] int fence_sections_import(struct conf *conf, uint32_t nodeid, json_t *sections);

@@ -10,6 +10,10 @@
 #define HEX_LEN		(2 * VCS_KEY_LEN)
 #define KEY_FILE_MAX	512
 #define BLANKS		" \t\r\n"
+#define MISSING \
+	"No such file; copy it from another node, or create one with \"vcsctl cluster create\""
+#define EXPOSED \
+	"accessible by other users; chmod it to 600, and change the key if it may have leaked"
 
 static bool decode(const char *bytes, size_t len, unsigned char *key)
 {
@@ -40,13 +44,13 @@ static const char *read_key(const char *path, unsigned char *key)
 	struct stat st;
 
 	if (fd < 0 && errno == ENOENT)
-		return "No such file; copy it from another node, or create one with \"vcsctl cluster create\"";
+		return MISSING;
 	if (fd < 0 || fstat(fd, &st))
 		return strerror(errno);
 	if (!S_ISREG(st.st_mode))
 		return "not a regular file";
 	if (st.st_mode & 077)
-		return "accessible by other users; chmod it to 600, and change the key if it may have leaked";
+		return EXPOSED;
 	if (st.st_uid && st.st_uid != geteuid())
 		return "owned by another user; chown it to root";
 	ssize_t len = read(fd, bytes, sizeof(bytes));

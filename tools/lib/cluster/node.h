@@ -15,7 +15,7 @@ struct cluster_node {
 	uint32_t nodeid;
 	uint32_t votes;
 	char name[NODE_NAME_SIZE];	/* host name, or "" */
-	/* Link N of one node talks to link N of another. The address of link 0 identifies the node. */
+	/* Link N talks to link N of the other nodes. The address of link 0 identifies the node. */
 	union { struct link_addr links[VCS_LINKS_MAX]; struct { int family; struct in6_addr addr; }; };
 	uint16_t port;			/* UDP, in host byte order; 0 for conf_port() */
 

@@ -112,10 +112,11 @@ static void icmp_send(struct icmp_session *session, const struct icmp_probe *pro
 		      size_t len)
 {
 	struct sockaddr_storage to = link_addr_to_sockaddr(&probe->addr);
+	uint16_t sequence = session->first_sequence + (probe - session->probes);
 	struct icmp_packet packet = {
 		.header.type = type,
 		.header.un.echo.id = htons(getpid()),
-		.header.un.echo.sequence = htons(session->first_sequence + (probe - session->probes)),
+		.header.un.echo.sequence = htons(sequence),
 		.ms[0] = htonl(ms_since_midnight()),
 	};
 

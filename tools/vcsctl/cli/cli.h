@@ -142,7 +142,7 @@ void vcsctl_require_terminal(const struct vcsctl *ctl);
 /*
  * Waiting:
  *
- *	struct wait wait = { .timeout_ms = 30'000, .interval_ms = 100 };
+ *	struct wait wait = { .timeout_ms = 30000, .interval_ms = 100 };
  *
  *	while (!is_done())
  *		if (!wait_more(&wait))

@@ -52,13 +52,15 @@ static void print_nodelist_as_json(const struct nodelist *nodelist)
 {
 	json_t *nodes = json_array();
 
-	nodelist_for_each(node, nodelist)
-		json_array_append_new(nodes,
-				      json_pack("{sI ss si ss sb}", "nodeid", (json_int_t)node->nodeid,
-						"address", link_addr_format(node->links).text,
-						"votes", node->votes, "nodelist_state",
-						vcs_enum_name(VCS_A_NODELIST_STATE, node->state),
-						"has_stored", node->has_stored));
+	nodelist_for_each(node, nodelist) {
+		const char *state = vcs_enum_name(VCS_A_NODELIST_STATE, node->state);
+		json_t *entry = json_pack("{sI ss si ss sb}", "nodeid", (json_int_t)node->nodeid,
+					  "address", link_addr_format(node->links).text,
+					  "votes", node->votes, "nodelist_state", state,
+					  "has_stored", node->has_stored);
+
+		json_array_append_new(nodes, entry);
+	}
 	json_auto_t *all = json_pack("{sI sb sI si so}",
 				     "config_version", (json_int_t)nodelist->config_version,
 				     "two_node", nodelist->two_node,

@@ -9,7 +9,7 @@
 #include "cluster_lock.h"
 #include "vcsctl/model/query.h"
 
-#define LOCK_TIMEOUT_MS	30'000
+#define LOCK_TIMEOUT_MS	30000
 
 uint32_t group_oldest_member(const struct vcs_change *change)
 {

@@ -120,7 +120,8 @@ static int create_main(struct vcsctl *ctl)
 	/* Errors in the text begin with the path. */
 	snprintf(conf.path, sizeof(conf.path), "cannot create %s", basename(path));
 	if (!ret && nr)
-		ret = conf_report(&conf, conf_parse(&conf, text.text)) ?: conf_check_joinable(&conf);
+		ret = conf_report(&conf, conf_parse(&conf, text.text)) ?:
+		      conf_check_joinable(&conf);
 	ret = ret ?: refuse_if_cluster_exists(name) ?: create_key_file(conf.key_path);
 	if (ret)
 		return ret;

@@ -64,7 +64,7 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 	exchange.nr = nr;
 	/*
 	 * Until a failed node is fenced, it could still be running with an old disk list. Look only
-	 * after building the peer list: a member that fails later is in the list, and does not reply.
+	 * after building the peer list, so that a member that fails later is a peer without reply.
 	 */
 	autofree struct fence_list fences = query_fences(change->ctl, change->cluster, NULL);
 
@@ -240,7 +240,8 @@ static int disk_change_main(struct vcsctl *ctl)
 
 	if (!ret) {
 		vcsctl_say(ctl, "%s %s %s.\n", change.cluster,
-			   disk.add ? "now uses reservation fencing on" : "no longer uses", disk.wwid);
+			   disk.add ? "now uses reservation fencing on" : "no longer uses",
+			   disk.wwid);
 		change_report_offline_nodes(&change, 0);
 	} else if (ret == VCSCTL_TIMEOUT && disk_change_is_unfinished(state, disk.add) &&
 		   state != VCS_DISK_STATE_UNREGISTERING) {

@@ -46,7 +46,7 @@ static int verify_initial_nodelist(const struct join *join)
 	if (conf && conf->nr_nodes == 1)
 		return override_verify_single_node_join(join->ctl, conf->path, conf->nodes->nodeid);
 	list = list ? list + strlen("peers=") : "";
-	/* The syntax is left to the kernel. An address that only the kernel can read matches none. */
+	/* The kernel checks the syntax. An address that only it can read matches none. */
 	for_each_word(peer, strndupa(list, strcspn(list, ",")), "+") {
 		if (sscanf(peer, "%u@[%45[^]]", &nodeid, address) != 2 &&
 		    sscanf(peer, "%u@%45[0-9.]", &nodeid, address) != 2)
@@ -107,10 +107,12 @@ static void add_timing_profile(struct join *join)
 		return;
 	if (is_virtual)
 		fprintf(stderr,
-			"vcsctl: using profile=virtual: this host is a virtual machine (%s)\n", type);
+			"vcsctl: using profile=virtual: this host is a virtual machine (%s)\n",
+			type);
 	else
-		fprintf(stderr, "vcsctl: using profile=real: %s\n", *type ?
-			"this host is not a virtual machine" : "systemd-detect-virt is not available");
+		fprintf(stderr, "vcsctl: using profile=real: %s\n",
+			*type ? "this host is not a virtual machine" :
+				"systemd-detect-virt is not available");
 }
 
 static void add_host_options(struct join *join)
@@ -181,7 +183,7 @@ static int report_rejected_request(const struct join *join, const struct vcs_err
 		return vcsctl_fail(VCSCTL_USAGE, "%s%s", where, e->text);
 	if (!conf || e->err != EEXIST)
 		return vcsctl_fail_error(e);
-	/* This node has joined with other options. A nodelist change may have rewritten the file. */
+	/* Already joined with other options. A nodelist change may have rewritten the file. */
 	if (!join->service && access(conf->nodelist_path, F_OK))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s is already joined with settings that differ from %s or its key file. To keep the running settings, restore the previous files. To apply the new ones, stop all nodes with \"vcsctl cluster down %s\", then start them with \"vcsctl cluster up %s\"",
@@ -300,7 +302,9 @@ static const struct {
 
 static void explain_timeout(const struct join *join)
 {
-	if (strcmp(query_cluster(join->ctl, join->cluster, &(struct vcs_error){}).wait.text, "view"))
+	struct vcs_error e;
+
+	if (strcmp(query_cluster(join->ctl, join->cluster, &e).wait.text, "view"))
 		return;
 	fputs("This node has not joined or formed a cluster yet.\n", stderr);
 	bool refused = print_provider_log(join);
@@ -326,7 +330,7 @@ static void report_unfence_step(void *, const struct fence_step *step)
  * race with the agent. The kernel therefore keeps the node out of all groups until
  * VCS_CMD_UNFENCE_DONE.
  */
-static int unfence(const struct join *join)
+static int run_unfence_agents(const struct join *join)
 {
 	struct vcsctl *ctl = join->ctl;
 	struct cluster_info cluster = query_cluster(ctl, join->cluster, NULL);
@@ -391,7 +395,7 @@ int join_run(struct join *join)
 	if (ret == VCSCTL_TIMEOUT)
 		explain_timeout(join);
 	if (!ret && !no_wait_option)
-		ret = unfence(join);
+		ret = run_unfence_agents(join);
 	if (ret)
 		return ret;
 	struct cluster_info cluster = query_cluster(ctl, join->cluster, NULL);

@@ -47,7 +47,10 @@ static bool record_mount_point_if_match(const struct gfs2_mount *mount, void *ar
 	return !stat(fs->path, &st) && st.st_dev == fs->device;
 }
 
-DEFINE_RELEASE(DIR *, closedir)
+static int dirent_is_journal(const struct dirent *entry)
+{
+	return !strncmp(entry->d_name, "journal", strlen("journal"));
+}
 
 /* Sets @fs->present. Returns false with errno set. The detached mount ends with its descriptor. */
 static bool count_journals(struct filesystem *fs)
@@ -59,16 +62,12 @@ static bool count_journals(struct filesystem *fs)
 	    fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
 		return false;
 	autoclose int meta = fsmount(context, FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY);
-	int fd = meta < 0 ? -1 : openat(meta, "jindex", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	auto_release(closedir) DIR *index = fd < 0 ? NULL : fdopendir(fd);
+	autofree struct dirent **entries = NULL;
 
-	if (!index)
-		return false;
-	fs->present = 0;
-	errno = 0;
-	for (const struct dirent *entry; (entry = readdir(index));)
-		fs->present += !strncmp(entry->d_name, "journal", strlen("journal"));
-	return !errno;
+	fs->present = meta < 0 ? -1 : scandirat(meta, "jindex", &entries, dirent_is_journal, NULL);
+	for (int i = 0; i < fs->present; i++)
+		free(entries[i]);
+	return fs->present >= 0;
 }
 
 /*
@@ -83,7 +82,8 @@ static const char *choose_journal_size(struct filesystem *fs)
 
 	if (!disk_open(&disk, fs->device, false))
 		return strerror(errno);
-	const char *error = layout_read(&layout, &disk) ?: layout_open_journal(&journal, &layout, 0);
+	const char *error = layout_read(&layout, &disk) ?:
+			    layout_open_journal(&journal, &layout, 0);
 
 	disk_close(&disk);
 	if (!error)
@@ -156,7 +156,8 @@ static int add_missing_journals(struct filesystem *fs)
 	if (fs->present >= fs->needed)
 		return VCSCTL_OK;
 	if (err == ENOENT)
-		return fail_to_add(fs, "gfs2_jadd is not installed", "Install gfs2-utils, then run");
+		return fail_to_add(fs, "gfs2_jadd is not installed",
+				   "Install gfs2-utils, then run");
 	return fail_to_add(fs, "gfs2_jadd failed", "Check the free space, then run");
 }
 

@@ -177,7 +177,8 @@ static int check_no_node_needs_link(const struct change *change, unsigned int li
 			 node_is_in_view(change, peer->nodeid))
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "refused: cannot check whether %s needs link %u, because it does not reply on link 0. Repair link 0, and make sure that vcs@%s is running on that node",
-					   change_label(change, peer->nodeid), link, change->cluster);
+					   change_label(change, peer->nodeid), link,
+					   change->cluster);
 		if (peer->needed_links & 1U << link)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "refused: %s needs link %u for heartbeats or lock traffic, so removing the link could cause a node to be fenced; run \"vcsctl check\" on that node",
@@ -200,7 +201,8 @@ static int remove_link(struct change *change, struct nodelist *nodelist, void *a
 
 static int link_remove_main(struct vcsctl *ctl)
 {
-	unsigned int link = vcsctl_parse_number(ctl, "link number", *ctl->args, 0, VCS_LINKS_MAX - 1);
+	unsigned int link = vcsctl_parse_number(ctl, "link number", *ctl->args, 0,
+						VCS_LINKS_MAX - 1);
 	struct change change;
 	int ret;
 
@@ -240,7 +242,7 @@ static int set_timeout(struct change *, struct nodelist *nodelist, void *ms)
 	return VCSCTL_OK;
 }
 
-/* If @ms is 0, the timing in NAME.conf applies, of which only the profiles are known to be short. */
+/* If @ms is 0, the timing in NAME.conf applies. Only the profiles are known to be short. */
 static bool timeout_may_outlast_lease(const struct conf *conf, uint32_t ms)
 {
 	return ms ? ms > VCS_RESERVE_DETECTION_MAX_MS :

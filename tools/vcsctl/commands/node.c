@@ -8,7 +8,8 @@
 #include "commands.h"
 #include "journals.h"
 
-#define FENCE_CONF_NEEDS_KEY "fence.conf is not distributed without a cluster key; copy it to each node"
+#define FENCE_CONF_NEEDS_KEY \
+	"fence.conf is not distributed without a cluster key; copy it to each node"
 
 /* What a command wants for a node. */
 struct wanted {
@@ -95,7 +96,8 @@ static int add_node(struct change *change, struct nodelist *nodelist, void *arg)
 	return ret;
 }
 
-static void print_new_node(const struct change *change, const struct wanted *wanted, bool is_witness)
+static void print_new_node(const struct change *change, const struct wanted *wanted,
+			   bool is_witness)
 {
 	const struct nodelist *nodelist = &change->nodelist;
 	const struct cluster_node *node = nodelist_find(nodelist, wanted->node.nodeid);
@@ -143,7 +145,7 @@ static int node_add_main(struct vcsctl *ctl)
 	if (ret)
 		return ret;
 	change_begin(&change, ctl);
-	/* With a vote for the new node, a single node would be inquorate until the new one joins. */
+	/* If the new node had a vote, a single node would be inquorate until that one joins. */
 	wanted.node.votes = nodelist_votes(&change.nodelist) > 1;
 	ret = choose_nodeid(&change, &wanted.node) ?: export_fence_sections(&change, &wanted) ?:
 	      change_apply(&change, add_node, &wanted);
@@ -286,8 +288,8 @@ static void print_settings(const struct change *change, const struct wanted *wan
 		printf("%s will use address %s the next time it joins.\n", label,
 		       link_addr_format(node->links).text);
 	if (node->links->family && node_is_in_view(change, node->nodeid))
-		printf("On that node: unmount GFS2, stop vcs@%s, change the address, and start the\n"
-		       "service again.\n", change->cluster);
+		printf("On that node: unmount GFS2, stop vcs@%s, change the address, and start the\nservice again.\n",
+		       change->cluster);
 	change_report_offline_nodes(change, 0);
 }
 

@@ -163,7 +163,8 @@ static int confirm_removal(const struct change *change, const struct node_set *n
 		fprintf(stderr, "%s %s. Its removal cannot be undone.\n",
 			node_label_with_id(ctl, path, *nodeid),
 			!member.nodeid ? "is not a member now, but might just be rebooting" :
-			member.state == VCS_NODE_SUSPECT ? "is not responding" : "is an active member");
+			member.state == VCS_NODE_SUSPECT ? "is not responding" :
+							   "is an active member");
 		ret = vcsctl_confirm_node(ctl, *nodeid, node_name(ctl, path, *nodeid), "remove it",
 					  "removed");
 	}
@@ -182,12 +183,14 @@ static void print_removal(const struct change *change, const struct node_set *no
 		printf("Delete " CONF_DIR "/%s.* from each removed host before it boots.\n"
 		       "Otherwise, the removed hosts could form a separate cluster.\n", cluster);
 	else
-		printf("On each removed host, delete the cluster filesystems from /etc/fstab, and run:\n"
+		printf("%s\n"
 		       "  systemctl disable --now vcs-dlmd@%s vcs@%s\n"
-		       "  rm " CONF_DIR "/%s.*\n", cluster, cluster, cluster);
+		       "  rm " CONF_DIR "/%s.*\n",
+		       "On each removed host, delete the cluster filesystems from /etc/fstab, and run:",
+		       cluster, cluster, cluster);
 	if (!change->conf.no_key)
-		printf("Removed hosts still know the cluster key. To replace the key, run on this node:\n"
-		       "  vcsctl key rotate %s\n", cluster);
+		printf("Removed hosts still know the cluster key. To replace the key, run on this node:\n  vcsctl key rotate %s\n",
+		       cluster);
 	if (change->nodelist.two_node)
 		puts("Two nodes remain; either may continue alone after fencing the other.");
 }

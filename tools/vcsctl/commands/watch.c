@@ -4,7 +4,7 @@
 #include "watch.h"
 
 #define POLL_MS		2000
-#define SERVICE_POLL_MS	60'000
+#define SERVICE_POLL_MS	60000
 
 const char *wait_option;
 bool no_wait_option;

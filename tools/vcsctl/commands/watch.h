@@ -14,8 +14,8 @@ struct cluster_watch {
 	const char *activity;	/* for the timeout message, such as "joining" */
 	unsigned int seconds;	/* 0 for no limit */
 	/*
-	 * Returns WATCH_CONTINUE, or the result. After an event, @cluster has only its state, error,
-	 * reasons and quorate, as far as @cluster->has says.
+	 * Returns WATCH_CONTINUE, or the result. After an event, @cluster has only its state,
+	 * error, reasons and quorate, as far as @cluster->has says.
 	 */
 	int (*check)(const struct cluster_info *cluster, const void *arg);
 	void (*on_log)(const struct event_info *event);		/* optional */

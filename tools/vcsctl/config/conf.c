@@ -19,10 +19,11 @@ void conf_locate(struct conf *conf, const char *name)
 		}
 		if (!nr)
 			exit(vcsctl_fail(VCSCTL_USAGE,
-					 "no cluster configuration in " CONF_DIR
-					 "; copy it from another node or, for a new cluster, run \"vcsctl cluster create\" on one host only"));
+					 "no cluster configuration in %s; copy it from another node or, for a new cluster, run \"vcsctl cluster create\" on one host only",
+					 CONF_DIR));
 		if (nr > 1)
-			exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster, one of: %s", names.text));
+			exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster, one of: %s",
+					 names.text));
 	}
 	if (!conf_init(conf, name ?: names.text))
 		exit(conf_report(conf, EINVAL));

@@ -75,10 +75,10 @@ const struct cluster_node *conf_find_host(const struct conf *conf, const char *n
 	}
 	if (nr_by_address != 1 && nr_by_name == 1)
 		return by_name;
+	if (nr_by_address == 1 && (!by_name || host_names_match(by_address->name, name)))
+		return by_address;
 	if (nr_by_address != 1)
 		describe_unknown_host(conf, name, addrs, nr, nr_by_address, error);
-	else if (!by_name || host_names_match(by_address->name, name))
-		return by_address;
 	else
 		strbuf_add(error,
 			   "%s: this host has the name of %s but the address %s of %s, so the wrong host could be fenced. Correct this host's address or host name, or run \"vcsctl node set NODE address=ADDRESS\" on a member",
@@ -113,7 +113,8 @@ const struct cluster_node *conf_local_node(const struct conf *conf)
 			*array_add(addrs, nr) = addr;
 	}
 	freeifaddrs(list);
-	const struct cluster_node *node = conf_find_host(conf, local_host_name(), addrs, nr, &error);
+	const struct cluster_node *node =
+		conf_find_host(conf, local_host_name(), addrs, nr, &error);
 
 	if (!node)
 		vcsctl_fail(VCSCTL_ERROR, "%s", error.text);
