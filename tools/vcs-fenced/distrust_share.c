@@ -18,26 +18,17 @@
  * The record of a passed fence test travels the same way. The node that ran the test publishes it
  * at once, and again whenever a node joins.
  */
-#include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-#include <syslog.h>
-#include <unistd.h>
-#include "lib/sys/clock.h"
-#include "lib/sys/log.h"
 #include "lib/fence/distrust.h"
 #include "lib/fence/record.h"
+#include "lib/sys/clock.h"
+#include "lib/sys/file.h"
 #include "fenced.h"
 
 #define CLEARED_SUFFIX	":cleared"
 
 struct announcement {
-	/*
-	 * This field must be first, so that dispatch_listener_events() can cast it to this struct.
-	 */
 	struct watch watch;
 	struct announcement *next;
 	struct loop *loop;
@@ -65,16 +56,13 @@ static void log_join_error(struct announcement *announcement, const struct vcs_e
 	announcement->error_logged = true;
 }
 
-static void on_group_stop(struct vcs_listener *listener, void *arg)
+static void on_group_stop(struct vcs_listener *listener, void *)
 {
-	(void)arg;
 	vcs_listener_stopped(listener);
 }
 
-static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
-			   void *arg)
+static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change, void *)
 {
-	(void)arg;
 	vcs_listener_done(listener, change->id, 0);
 }
 
@@ -99,7 +87,7 @@ static void leave_group(struct announcement *announcement)
 
 static void dispatch_listener_events(struct watch *watch)
 {
-	struct announcement *announcement = (struct announcement *)watch;
+	struct announcement *announcement = watch_owner(watch, struct announcement, watch);
 
 	if (vcs_listener_dispatch(announcement->listener) || announcement->ended)
 		leave_group(announcement);
@@ -194,27 +182,22 @@ static void publish_distrust_record(struct fenced *f, const char *cluster, uint3
 
 void distrust_publish_for_node(struct fenced *f, const char *cluster, uint32_t nodeid)
 {
-	struct target *target = fenced_load_target(f, cluster, nodeid);
-	const char *incarnation;
-	size_t i;
+	auto_release(target_free) struct target *target = fenced_load_target(f, cluster, nodeid);
 
-	for (i = 0; target && i < target->nr_devices; i++) {
-		incarnation = distrust_lookup(cluster, nodeid, &target->devices[i]);
+	for (size_t i = 0; target && i < target->nr_devices; i++) {
+		const char *incarnation = distrust_lookup(cluster, nodeid, &target->devices[i]);
+
 		if (incarnation)
 			publish_distrust_record(f, cluster, nodeid, &target->devices[i],
 						incarnation, false);
 	}
-	target_free(target);
 }
 
 static bool fence_test_is_running(void)
 {
-	int fd = open(FENCE_TEST_LOCK, O_RDONLY | O_CLOEXEC);
-	bool locked = fd >= 0 && lockf(fd, F_TEST, 0);
+	autoclose int fd = open(FENCE_TEST_LOCK, O_RDONLY | O_CLOEXEC);
 
-	if (fd >= 0)
-		close(fd);
-	return locked;
+	return fd >= 0 && lockf(fd, F_TEST, 0);
 }
 
 static void republish_node_distrust(uint32_t nodeid, void *arg)
@@ -226,16 +209,11 @@ static void republish_node_distrust(uint32_t nodeid, void *arg)
 
 void distrust_publish_all_records(struct fenced *f)
 {
-	struct exchange exchange = { .fenced = f };
-	glob_t clusters;
-
-	if (fence_test_is_running() || glob("/sys/cluster/*", GLOB_NOSORT, NULL, &clusters))
+	if (fence_test_is_running())
 		return;
-	for (size_t i = 0; i < clusters.gl_pathc; i++) {
-		exchange.cluster = strrchr(clusters.gl_pathv[i], '/') + 1;
-		distrust_walk_records(exchange.cluster, republish_node_distrust, &exchange);
-	}
-	globfree(&clusters);
+	for_each_file(dir, "/sys/cluster/*")
+		distrust_walk_records(basename(dir), republish_node_distrust,
+				      &(struct exchange){ f, basename(dir) });
 }
 
 /* Returns true if @nodeid is this node, which never fences itself or distrusts its own devices. */
@@ -306,13 +284,13 @@ static void import_distrust_from_peer(const struct vcs_message *member, void *ar
 
 static bool node_has_device(const struct exchange *exchange, uint32_t nodeid, uint64_t digest)
 {
-	struct target *target = fenced_load_target(exchange->fenced, exchange->cluster, nodeid);
-	bool found = false;
+	auto_release(target_free) struct target *target =
+		fenced_load_target(exchange->fenced, exchange->cluster, nodeid);
 
 	for (size_t i = 0; target && i < target->nr_devices; i++)
-		found |= device_digest(&target->devices[i]) == digest;
-	target_free(target);
-	return found;
+		if (device_digest(&target->devices[i]) == digest)
+			return true;
+	return false;
 }
 
 static void publish_test_record(void *arg, uint32_t nodeid, uint64_t digest, time_t when)
@@ -328,17 +306,10 @@ static void publish_test_record(void *arg, uint32_t nodeid, uint64_t digest, tim
 
 void test_records_publish(struct fenced *f)
 {
-	struct exchange exchange = { .fenced = f };
-	glob_t clusters;
-
-	if (glob("/sys/cluster/*", GLOB_NOSORT, NULL, &clusters))
-		return;
-	for (size_t i = 0; i < clusters.gl_pathc; i++) {
-		exchange.cluster = strrchr(clusters.gl_pathv[i], '/') + 1;
-		if (!local_node_is_witness(f, exchange.cluster))
-			fence_record_walk_own(exchange.cluster, publish_test_record, &exchange);
-	}
-	globfree(&clusters);
+	for_each_file(dir, "/sys/cluster/*")
+		if (!local_node_is_witness(f, basename(dir)))
+			fence_record_walk_own(basename(dir), publish_test_record,
+					      &(struct exchange){ f, basename(dir) });
 }
 
 static void import_test_record(const struct vcs_message *member, void *arg)
@@ -380,38 +351,22 @@ static void publish_distrust_if_fence_pending(const struct vcs_message *fence, v
 					  vcs_message_u32(fence, VCS_A_NODEID));
 }
 
-/*
- * Runs the netlink dump @cmd for the cluster, and calls @callback for each reply. Errors are
- * ignored, because the next poll repeats the dump.
- */
-static void dump_cluster_objects(struct exchange *exchange, enum vcs_cmd cmd,
-				 vcs_message_fn callback)
-{
-	struct vcs_client *client = exchange->fenced->client;
-
-	vcs_client_begin(client, cmd);
-	vcs_client_put_string(client, VCS_A_CLUSTER, exchange->cluster);
-	vcs_client_dump(client, callback, exchange);
-}
-
 void distrust_sync_with_peers(struct fenced *f, const char *cluster)
 {
 	struct exchange exchange = { .fenced = f, .cluster = cluster };
 
-	dump_cluster_objects(&exchange, VCS_CMD_GET_GROUP, import_record_from_peer);
-	dump_cluster_objects(&exchange, VCS_CMD_GET_FENCE, publish_distrust_if_fence_pending);
+	/* Errors are ignored, because the next poll repeats the dumps. */
+	vcs_client_dump(cluster_request(f, VCS_CMD_GET_GROUP, cluster), import_record_from_peer,
+			&exchange);
+	vcs_client_dump(cluster_request(f, VCS_CMD_GET_FENCE, cluster),
+			publish_distrust_if_fence_pending, &exchange);
 }
 
 void distrust_share_poll(struct fenced *f)
 {
-	glob_t clusters = { 0 };
-	size_t i;
-
-	if (f->client)
-		glob("/sys/cluster/*", GLOB_NOSORT, NULL, &clusters);
-	for (i = 0; i < clusters.gl_pathc; i++)
-		distrust_sync_with_peers(f, strrchr(clusters.gl_pathv[i], '/') + 1);
-	globfree(&clusters);
+	for_each_file(dir, "/sys/cluster/*")
+		if (f->client)
+			distrust_sync_with_peers(f, basename(dir));
 	remove_expired_announcements(now_ms());
 }
 
