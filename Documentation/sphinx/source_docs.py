@@ -3,6 +3,7 @@
 
 .. kernel-doc:: FILE    renders the kernel-doc comments of a C file
 .. sysfs-abi:: FILE     renders a file in the format of the kernel's ABI directory
+.. wait-causes:: FILE   renders vcsctl's table of wait causes
 
 FILE is relative to the top of the source tree.
 """
@@ -17,6 +18,8 @@ from docutils import nodes
 from docutils.statemachine import StringList
 from sphinx.util.docutils import SphinxDirective, switch_source_input
 from sphinx.util.nodes import nested_parse_with_titles
+
+import wait_causes
 
 # Debian's linux-kbuild packages, which the kernel headers depend on, contain the script.
 KERNEL_DOC = '/usr/lib/linux-kbuild-*/scripts/kernel-doc'
@@ -117,7 +120,22 @@ class SysfsAbi(SourceDirective):
                 yield number, line
 
 
+class WaitCauses(SourceDirective):
+    def convert(self, path):
+        def sentence(text):
+            text = text.replace('{node}', 'node N').replace('{arg}', 'N')
+            if not text.startswith('vcs-'):
+                text = text[:1].upper() + text[1:]
+            return re.sub('"(.*?)"', r'``\1``', text) + '.' * bool(text)
+
+        for number, pattern, kind, meaning, remedy in wait_causes.read_rows(path):
+            fault = ' (a fault)' * (kind == 'WAIT_FAULT')
+            for line in f'``{pattern}``{fault}', f'   {sentence(meaning)} {sentence(remedy)}', '':
+                yield number, line
+
+
 def setup(app):
     app.add_directive('kernel-doc', KernelDoc)
     app.add_directive('sysfs-abi', SysfsAbi)
+    app.add_directive('wait-causes', WaitCauses)
     return {'parallel_read_safe': True}

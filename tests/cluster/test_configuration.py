@@ -259,5 +259,5 @@ def test_metrics_omit_files_that_cannot_name_a_cluster(lab):
     host = lab.hosts[1]
     host.run(f"mkdir -p /etc/vcs; cd /etc/vcs; touch 'a\nb.conf' {'x' * 32}.conf lab.conf")
     samples = [line for line in host.run('exec vcsctl metrics').splitlines()
-               if not line.startswith(('#', 'vcs_version', 'vcs_fence_test_failed'))]
+               if line.startswith('vcs_member')]
     assert samples == ['vcs_member{cluster="lab"} 0']

@@ -212,7 +212,7 @@ def test_link_without_tcp_is_a_warning_while_all_is_well(lab):
                        'locks; allow TCP port 21064', 10)
     assert re.search('waiting for +nothing', node.vcsctl('status')[1])
     report = node.vcsctl('check /tmp/lab.conf')[1]
-    assert re.search('^WARN .*link 0 carries heartbeats but no locks; allow', report, re.M), report
+    assert re.search('^WARN .*link 0 to .* carries heartbeats but no locks', report, re.M), report
     assert not re.search('^FAIL .*21064', report, re.M), report
     assert f'{metric} 1\n' in node.vcsctl('metrics')[1]
     assert re.search(r'^ *2 .* 0 .* blocked$', node.vcsctl('link list')[1], re.M)

@@ -28,7 +28,8 @@ $(unit_objects): $(unit)/%.o: %.c | $(exported)
 	@mkdir -p $(@D)
 	$(call run,CC,$(compile) $(test_flags))
 
-$(addprefix $(unit)/,$(tests) fenced/fence_node vcsctl/scenario): %: %.o $(libraries)
+$(addprefix $(unit)/,$(tests) fenced/fence_node vcsctl/scenario vcsctl/extra_rule): \
+		%: %.o $(libraries)
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) $(extra) -o $@ $(filter %.o,$^) \
 		$(filter $(unit)/%.a,$^) $(libraries) $(call wrap,$(mocked)) \
 		$(ldlibs) -lcmocka)
@@ -46,12 +47,9 @@ $(call tests_of,vcsctl): $(unit)/vcsctl.a
 $(call tests_of,watchdogd): $(unit)/vcs-watchdogd.a
 $(unit)/lib/text_test: $(unit)/vcsctl.a
 
-# These tests run whole commands in vcsctl/world.c.
-command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check query)
-$(command_tests): $(unit)/vcsctl/world.o
-
-# test_scenarios.py runs vcsctl's own main() in this program.
-scenario := $(unit)/vcsctl/scenario
+# test_scenarios.py runs vcsctl's own main() in these programs.
+scenario := $(unit)/vcsctl/scenario $(unit)/vcsctl/extra_rule
+$(unit)/vcsctl/extra_rule: $(unit)/vcsctl/scenario.o
 .PHONY: vcsctl/scenario
 vcsctl/scenario: $(scenario)
 	@:
@@ -60,10 +58,11 @@ $(scenario): $(unit)/vcsctl/scenario_kmod.o
 $(scenario): mocked += kmod_new kmod_module_get_info kmod_list_next kmod_module_info_get_key \
 	kmod_module_info_get_value kmod_module_info_free_list
 $(scenario): mocked += main send recvfrom sendto time clock_gettime poll __poll_chk sleep \
-	usleep geteuid isatty uname sysinfo adjtimex sd_event_add_time sd_event_source_set_time
+	usleep geteuid isatty ioctl connect uname sysinfo adjtimex sd_event_add_time \
+	sd_event_source_set_time
 
 # fake_kernel.c answers the netlink requests of these tests.
-netlink_tests := $(command_tests) $(addprefix $(unit)/,fenced/request_test \
+netlink_tests := $(addprefix $(unit)/,fenced/request_test \
 	libvcs/bridge_test libvcs/client_test libvcs/listener_test \
 	dlmd/nodelist_check_test fenced/distrust_share_test \
 	lib/group_members_test)
@@ -85,28 +84,18 @@ $(unit)/vcsctl/journal_activity_test: mocked += glob fopen poll disk_open layout
 	layout_open_journal layout_map_block gfs2_fstab_find
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
-$(unit)/vcsctl/log_test: mocked += vcsctl_subscribe vcsctl_dump vcsctl_try_dump \
-	vcsctl_get_cluster vcsctl_fail vcsctl_fail_error poll vcs_client_fd vcs_client_dispatch
-$(unit)/vcsctl/module_test: mocked += popen pclose file_read_line vcs_client_open vcs_client_close \
-	check_report
+$(unit)/vcsctl/module_rules_test: mocked += file_glob uname vcsctl_connect grub_default_kernel \
+	patched_package_is_installed patched_modules_are_installed patched_loaded_version \
+	patched_installed_version patched_build_error module_differs_from_installed_file \
+	module_try_load module_loaded_version module_installed_version modules_are_installed
 $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
-	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
+	record_fetch poll vcs_client_close vcs_client_fd vcs_client_dispatch \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
-$(unit)/vcsctl/multipath_test: mocked += open ioctl check_report
-$(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect record_fetch nodelist_get
+$(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect record_fetch nodelist_read
 $(unit)/vcsctl/override_test: mocked += record_fetch nodelist_read icmp_find_reachable \
 	packet_open_sniffer_socket poll journal_activity_find distrust_lookup declared_off_hold \
 	declared_off_add dlm_reports_walk
-$(command_tests): mocked += isatty icmp_probe_all conf_locate \
-	override_verify_and_fence override_verify_single_node_join next_kernel_without_modules
-$(unit)/vcsctl/patched_modules_test: mocked += geteuid glob uname check_report \
-	patched_package_is_installed patched_modules_are_installed patched_loaded_version \
-	patched_installed_version patched_build_error module_differs_from_installed_file \
-	module_try_load grub_default_kernel
 $(unit)/lib/probe_test: mocked += sendto
-$(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
-	nodelist_get
-$(unit)/vcsctl/summary_test: mocked += node_label node_name
 
 # world.c replaces the kernel and corosync.
 $(call tests_of,corosyncd): $(unit)/corosyncd/world.o

@@ -220,9 +220,8 @@ bool fake_reply_with_rejection(int error)
 	return true;
 }
 
-ssize_t __real_send(int fd, const void *data, size_t len, int flags);
-ssize_t __real_recvfrom(int fd, void *to, size_t size, int flags, struct sockaddr *addr,
-			socklen_t *addr_len);
+typeof(send) __real_send;
+typeof(recvfrom) __real_recvfrom;
 
 static bool is_other_socket(int fd)
 {

@@ -2,10 +2,10 @@
 /* Tests the sanitizing of untrusted text, number parsing and the translation of kernel errors. */
 #include <netlink/msg.h>
 #include <string.h>
-#include "lib/sys/json.h"
 #include "lib/sys/text.h"
 #include "libvcs/message.h"
-#include "vcsctl/vcsctl.h"
+#include "vcsctl/model/kernel.h"
+#include "vcsctl/model/record.h"
 #include "test.h"
 
 static void control_characters_are_replaced(void **state)
@@ -33,18 +33,17 @@ static void control_characters_are_replaced(void **state)
 	}
 }
 
-static void json_output_is_sanitized(void **state)
+static void kernel_strings_are_sanitized(void **state)
 {
 	struct vcs_message message = { .cmd = VCS_CMD_EVENT };
 	struct nl_msg *msg = nlmsg_alloc();
-	json_t *object;
+	struct event_info event = {};
 
 	nla_put_string(msg, VCS_A_REASON, "\033]0;title\a \302\233 \377");
 	nla_parse(message.attrs, VCS_A_MAX, nlmsg_data(nlmsg_hdr(msg)),
 		  nlmsg_datalen(nlmsg_hdr(msg)), NULL);
-	object = vcs_json(&message);
-	assert_string_equal(vcs_json_str(object, "reason"), "?]0;title? ?? ?");
-	json_decref(object);
+	record_parse(&event_type, &event, &message);
+	assert_string_equal(event.reason, "?]0;title? ?? ?");
 	nlmsg_free(msg);
 }
 
@@ -69,30 +68,28 @@ static void numbers_are_parsed_strictly(void **state)
 /* Netlink command and attribute names are replaced with their vcsctl equivalents. */
 static void kernel_errors_are_translated(void **state)
 {
-	char text[64];
+	static const struct {
+		const char *raw, *translated;
+	} cases[] = {
+		{ "NODEID: no such member; GET_NODE lists them",
+		  "node: no such member; vcsctl node list lists them" },
+		{ "CLUSTER must be 1 to 31 characters", "cluster must be 1 to 31 characters" },
+		{ "CLUSTERS of stars", "CLUSTERS of stars" },
+		{ "stop it, or use FORCE", "stop it, or use --force" },
+	};
 
-	vcsctl_translate_error("NODEID: no such member; GET_NODE lists them", text,
-			       sizeof(text));
-	assert_string_equal(text,
-			    "node: no such member; vcsctl node list lists them");
-	vcsctl_translate_error("CLUSTER must be 1 to 31 characters",
-			       text, sizeof(text));
-	assert_string_equal(text, "cluster must be 1 to 31 characters");
-	vcsctl_translate_error("CLUSTERS of stars", text, sizeof(text));
-	assert_string_equal(text, "CLUSTERS of stars");
-	vcsctl_translate_error("NODEID: no", text, 3);
-	assert_string_equal(text, "no");
-	vcsctl_translate_error("stop it, or use FORCE", text, sizeof(text));
-	assert_string_equal(text, "stop it, or use --force");
-	vcsctl_translate_error("or use FORCE", text, 8);
-	assert_string_equal(text, "or use ");
+	for_each_of(each, cases) {
+		autofree char *text = kernel_error_text(each->raw);
+
+		assert_string_equal(text, each->translated);
+	}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(control_characters_are_replaced),
-		cmocka_unit_test(json_output_is_sanitized),
+		cmocka_unit_test(kernel_strings_are_sanitized),
 		cmocka_unit_test(kernel_errors_are_translated),
 		cmocka_unit_test(numbers_are_parsed_strictly),
 	};

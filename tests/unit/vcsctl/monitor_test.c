@@ -12,7 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 #include "libvcs/message.h"
-#include "vcsctl/vcsctl.h"
+#include "vcsctl/commands/commands.h"
+#include "vcsctl/model/query.h"
 #include "monitor_test.h"
 #include "test.h"
 
@@ -145,39 +146,51 @@ int __wrap_vcs_client_dispatch(struct vcs_client *handle, vcs_message_fn fn, voi
 	return ret;
 }
 
-static json_t *make_log_dump(void)
+static struct event_info *make_log_dump(size_t *nr)
 {
-	json_t *log = json_array();
-	char text[] = "line 1";
-	json_int_t time;
-	int i;
+	struct event_info *log = calloc(log_lines, sizeof(*log));
 
-	for (i = 1; i <= log_lines; i++, text[5]++) {
-		time = i > old_lines ? INT64_MAX : 1;
-		json_array_append_new(log, json_pack("{s:i, s:I, s:s}",
-						     "log_seq", i, "time_ns",
-						     time, "text", text));
+	for (int i = 0; i < log_lines; i++) {
+		log[i].log_seq = i + 1;
+		log[i].time_ns = i >= old_lines ? INT64_MAX : 1;
+		sprintf(log[i].text, "line %d", i + 1);
 	}
+	*nr = log_lines;
 	return log;
 }
 
-json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
-			       const char *cluster, struct vcs_error *e)
+void *__wrap_record_fetch(struct vcsctl *, const struct record_type *type, const char *cluster,
+			  bool, size_t *nr, struct vcs_error *e)
 {
-	(void)ctl;
-	if (cmd == VCS_CMD_GET_LOG)
+	bool is_log = type->cmd == VCS_CMD_GET_LOG;
+
+	*e = (struct vcs_error){};
+	*nr = 0;
+	if (is_log)
 		assert_string_equal(cluster, "alpha");
-	if (cmd == VCS_CMD_GET_LOG && log_lines)
-		return make_log_dump();
-	if ((failing_dumps && dumps) || cmd == VCS_CMD_GET_LOG) {
-		failing_dumps -= cmd != VCS_CMD_GET_LOG;
+	if (is_log && log_lines)
+		return make_log_dump(nr);
+	if ((failing_dumps && dumps) || is_log) {
+		failing_dumps -= !is_log;
 		notification = UNLOADED;
 		*e = (struct vcs_error){ ENOPROTOOPT, "", "no such family" };
 		return NULL;
 	}
-	assert_int_equal(cmd, VCS_CMD_GET_CLUSTER);
+	struct cluster_info *alpha = malloc(sizeof(*alpha));
+
+	assert_int_equal(type->cmd, VCS_CMD_GET_CLUSTER);
+	*alpha = (struct cluster_info){
+		.has = { [VCS_A_CLUSTER] = true, [VCS_A_STATE] = true },
+		.name = "alpha", .state = VCS_CLUSTER_MEMBER,
+	};
 	dumps++;
-	return json_pack("[{s:s, s:s}]", "cluster", "alpha", "state", "member");
+	*nr = 1;
+	return alpha;
+}
+
+static const char *string_of(const json_t *object, const char *key)
+{
+	return json_string_value(json_object_get(object, key));
 }
 
 /* Checks that @text begins with the initial cluster state, and removes that part of @text. */
@@ -212,7 +225,7 @@ static char *run_monitor(char *cluster, const int *steps, const char *option)
 	subscriptions = 0;
 	optind = 0;
 	alarm(20);	/* catches an endless loop */
-	code = cmd_monitor.run(&ctl, option ? 3 : 2, argv);
+	code = vcsctl_run(&ctl, option ? 3 : 2, argv);
 	alarm(0);
 	fflush(stdout);
 	dup2(out, 1);
@@ -370,7 +383,7 @@ static void overrun_is_reported_in_json(void **state)
 
 	(void)state;
 	assert_int_equal(dumps, 1);
-	assert_string_equal(vcs_json_str(line, "event"), "resync");
+	assert_string_equal(string_of(line, "event"), "resync");
 	assert_int_equal(json_array_size(json_object_get(line, "clusters")), 1);
 	json_decref(line);
 	free(text);
@@ -424,11 +437,11 @@ static void module_reload_is_reported_in_json(void **state)
 	json_t *line = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
 
 	(void)state;
-	assert_string_equal(vcs_json_str(line, "event"), "unloaded");
+	assert_string_equal(string_of(line, "event"), "unloaded");
 	json_decref(line);
 	line = json_loads(strchr(text, '\n'), JSON_DISABLE_EOF_CHECK, NULL);
-	assert_string_equal(vcs_json_str(line, "event"), "resync");
-	assert_string_equal(vcs_json_str(line, "text"), "module vcs was reloaded");
+	assert_string_equal(string_of(line, "event"), "resync");
+	assert_string_equal(string_of(line, "text"), "module vcs was reloaded");
 	json_decref(line);
 	free(text);
 }

@@ -4,12 +4,10 @@
 #define VCS_TOOLS_MONITOR_TEST_H
 
 #include <poll.h>
-#include "vcsctl/vcsctl.h"
+#include "vcsctl/model/kernel.h"
 
 void __wrap_vcsctl_subscribe(struct vcsctl *ctl);
 int __wrap_vcsctl_try_subscribe(struct vcsctl *ctl, struct vcs_error *e);
-json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
-			       const char *cluster, struct vcs_error *e);
 void __wrap_vcs_client_close(struct vcs_client *closed);
 int __wrap_vcs_client_fd(const struct vcs_client *of);
 int __wrap_vcs_client_dispatch(struct vcs_client *of, vcs_message_fn fn, void *arg);

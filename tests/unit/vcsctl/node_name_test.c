@@ -5,8 +5,8 @@
 #include <errno.h>
 #include "lib/sys/text.h"
 #include "lib/cluster/corosync_conf.h"
+#include "lib/cluster/nodelist.h"
 #include "vcsctl/model/query.h"
-#include "vcsctl/nodelist/nodelist.h"
 #include "test.h"
 
 static char corosync_conf[] =
@@ -34,7 +34,7 @@ int __wrap_vcsctl_connect(struct vcsctl *unused, struct vcs_error *e)
 	return 0;
 }
 
-int __wrap_nodelist_get(struct vcsctl *unused, const char *cluster, struct nodelist *nodelist)
+int __wrap_nodelist_read(struct nodelist *nodelist, struct vcs_client *, const char *)
 {
 	*nodelist = (struct nodelist){ 0 };
 	return -EOPNOTSUPP;

@@ -2,7 +2,7 @@
 /* Tests redaction of the files in /etc/vcs by "vcsctl report". */
 #include <stdlib.h>
 #include <string.h>
-#include "vcsctl/status/report.h"
+#include "vcsctl/commands/report.h"
 #include "test.h"
 
 static char *redact_text(const void *text, size_t len)

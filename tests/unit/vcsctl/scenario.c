@@ -9,9 +9,11 @@
 #include <arpa/inet.h>
 #include <err.h>
 #include <fcntl.h>
+#include <linux/dm-ioctl.h>
 #include <netinet/ip_icmp.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
@@ -29,8 +31,9 @@
 #define NOW		1800014400	/* 2027-01-15 12:00:00 UTC */
 #define REAL_POLL_MS	5		/* a reply on loopback needs no longer */
 
-int __real_main(int argc, char **argv);
 typeof(clock_gettime) __real_clock_gettime;
+typeof(connect) __real_connect;
+typeof(ioctl) __real_ioctl;
 typeof(poll) __real_poll;
 typeof(sendto) __real_sendto;
 typeof(sd_event_add_time) __real_sd_event_add_time;
@@ -92,6 +95,8 @@ int __wrap_poll(struct pollfd *fds, nfds_t nr, int ms)
 		if ((!fstat(entry->fd, &st) && S_ISFIFO(st.st_mode)) ||
 		    !pidfd_send_signal(entry->fd, 0, NULL, 0))
 			return __real_poll(fds, nr, ms);
+	if (scenario_refusal("events", &(const char *){}))
+		fake_push_errno(scenario_refusal("events", &(const char *){}));
 	int ready = __real_poll(fds, nr, ms > REAL_POLL_MS ? REAL_POLL_MS : ms);
 
 	if (!ready && ms > REAL_POLL_MS)
@@ -147,6 +152,31 @@ ssize_t __wrap_sendto(int fd, const void *data, size_t len, int flags, const str
 		    (protocol != IPPROTO_TCP || !line_value(peer, "drops_tcp")))
 			return __real_sendto(fd, data, len, flags, to, to_len);
 	return len;
+}
+
+int __wrap_connect(int fd, const struct sockaddr *to, socklen_t len)
+{
+	const char *error = line_value(line_next(stage, "guestd"), "errno");
+
+	if (to->sa_family != AF_UNIX || !error)
+		return __real_connect(fd, to, len);
+	errno = atoi(error);
+	return -1;
+}
+
+int __wrap_ioctl(int fd, unsigned long request, void *arg)
+{
+	struct dm_ioctl *head = arg;
+
+	for_each_line(map, "dm")
+		if (request == DM_TABLE_STATUS && head->flags & DM_STATUS_TABLE_FLAG &&
+		    !strcmp(head->name, line_value(map, "name"))) {
+			strcpy((char *)(head + 1) + sizeof(struct dm_target_spec),
+			       line_value(map, "table"));
+			errno = atoi(line_value(map, "errno") ?: "0");
+			return errno ? -1 : 0;
+		}
+	return __real_ioctl(fd, request, arg);
 }
 
 uid_t __wrap_geteuid(void)
@@ -249,6 +279,8 @@ int __wrap_main(int argc, char **argv)
 	enter_root(argv[1]);
 	open_sockets();
 	setvbuf(stdout, NULL, _IONBF, 0);
+	if (host_number("stdout_fails"))
+		dup2(open("/dev/null", O_RDONLY), STDOUT_FILENO);
 	fake_reset();
 	fake_set_responder(scenario_respond);
 	if (host_number("no_module"))

@@ -18,7 +18,10 @@ extern const struct line *stage;
 const struct line *line_next(const struct line *from, const char *kind);
 /* Returns NULL if @line is NULL, or lacks @key. */
 const char *line_value(const struct line *line, const char *key);
+/* Returns the errno with which the scenario refuses the request @name, or 0. */
+int scenario_refusal(const char *name, const char **text);
 /* Answers the request that the fake kernel has just received. */
 void scenario_respond(void);
+int __real_main(int argc, char **argv);
 
 #endif

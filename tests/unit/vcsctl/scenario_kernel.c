@@ -74,6 +74,7 @@ static void put_value(struct nl_msg *msg, int attr, const char *value)
 {
 	bool is_ipv6 = strchr(value, ':');
 	uint8_t bytes[64] = {};
+	unsigned int byte;
 	size_t len = 0;
 
 	switch (vcs_attr_info(attr)->kind) {
@@ -97,8 +98,8 @@ static void put_value(struct nl_msg *msg, int attr, const char *value)
 		nla_put(msg, attr, is_ipv6 ? 16 : 4, bytes);
 		break;
 	case VCS_KIND_BYTES:
-		while (len < sizeof(bytes) && sscanf(value + 2 * len, "%2hhx", &bytes[len]) == 1)
-			len++;
+		while (len < sizeof(bytes) && sscanf(value + 2 * len, "%2x", &byte) == 1)
+			bytes[len++] = byte;
 		nla_put(msg, attr, len, bytes);
 		break;
 	case VCS_KIND_NONE:
@@ -172,7 +173,8 @@ static void answer_query(const char *kind)
 
 		if (name && !nla_strcmp(name, line_value(line, "cluster")))
 			cluster = line;
-		if (!name && cmd == VCS_CMD_GET_CLUSTER && has_left == !!fake_sent_attr(VCS_A_ENDED))
+		if (!name && cmd == VCS_CMD_GET_CLUSTER &&
+		    has_left == !!fake_sent_attr(VCS_A_ENDED))
 			push_line(line);
 	}
 	if (cmd == VCS_CMD_GET_NODELIST && geteuid())
@@ -221,8 +223,7 @@ static void print_attr(const struct nlattr *attr)
 	}
 }
 
-/* Returns the errno with which the scenario refuses the request @name, or 0. */
-static int find_refusal(const char *name, const char **text)
+int scenario_refusal(const char *name, const char **text)
 {
 	for_each_line(line, "refuse")
 		if (!strcmp(line_value(line, "request"), name)) {
@@ -243,9 +244,9 @@ void scenario_respond(void)
 
 	if (!name)
 		errx(99, "unexpected netlink command %d", fake_sent_cmd());
-	int error = find_refusal(name, &text);
+	int error = scenario_refusal(name, &text);
 
-	if (fake_reply_with_rejection(-find_refusal("group", &text)))
+	if (fake_reply_with_rejection(-scenario_refusal("group", &text)))
 		return;
 	if (!kind) {
 		printf("> %s", name);

@@ -18,15 +18,18 @@ removes lines, and the value "-" removes a key. "ago=SECONDS" sets time_ns. In "
 
     cluster NAME, member ID, fence ID, method NAME, listener NAME, group NAME/ID, log CODE,
     provider NAME, unattached LISTENER, nodelist, node ID [links=ADDRESS/STATE,...]
-    refuse REQUEST errno=EPERM [text=...]   the request "group" makes a group reject this node
+    refuse REQUEST errno=EPERM [text=...]   "group" makes a group reject this node, and "events"
+                                breaks the socket for events
     after REQUEST [count=N]     the next lines take effect once the next command has sent that
     file PATH [ago=SECONDS]     is followed by its indented text; "link PATH to=..." is a symlink
-    guestd                      is followed by the indented reply of vcs-guestd, if it has one
+    guestd [errno=EACCES]       is followed by the indented reply of vcs-guestd, if it has one
     peer ADDRESS [mtu=BYTES] [udp=PORT] [drops_tcp=1]       answers ping
          [off=PATH] [down=FROM-UNTIL]   except while that file exists, or between these seconds
+    dm NAME table=... [errno=EACCES]    is a device of the device mapper
     ip ARGUMENTS                configures the network
     host [name=...] [uid=N] [terminal=1] [columns=N] [no_module=1] [unsynchronized=1]
-         [uptime=SECONDS] [clock_offset=SECONDS from the real time]
+         [uptime=SECONDS] [clock_offset=SECONDS from the real time] [stdout_fails=1]
+         [program=extra_rule]
 """
 
 import copy
@@ -71,6 +74,7 @@ KINDS = {
     'link': ('path', ''),
     'guestd': ('', ''),
     'peer': ('address', ''),
+    'dm': ('name', ''),
     'host': ('', 'name=node1'),
 }
 LINKS = {'bin/sh': '/host/bin/sh', 'lib64': '/host/lib64',
@@ -180,7 +184,7 @@ def filter_output(output, name, *arguments):
     return ''.join(f'{key}: {json.dumps(value.get(key))}\n' for key in arguments or value)
 
 
-def run_command(program, root, stages, command):
+def run_command(programs, root, stages, command):
     pipeline = [[]]
     for word in shlex.split(command):
         if word == '|':
@@ -192,6 +196,7 @@ def run_command(program, root, stages, command):
     if '<<<' in arguments:
         *arguments, _, typed = arguments
     write_host(root, stages)
+    program = programs / stages[0]['host', ''].get('program', 'scenario')
     result = subprocess.run(
         ['unshare', '--map-root-user', '--mount', '--net', '--uts', program, root, *arguments],
         input=typed and f'{typed}\n', stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
@@ -236,15 +241,15 @@ def update_case(name, outputs):
 
 
 @pytest.fixture(scope='session')
-def program():
+def programs():
     support.make('tests/unit', 'vcsctl/scenario')
-    return support.BUILD / 'unit/vcsctl/scenario'
+    return support.BUILD / 'unit/vcsctl'
 
 
 @pytest.mark.parametrize('name', [name for name, (_, _, entries) in CASES.items()
                                   if any(head.startswith('$ ') for head, _ in entries)])
-def test_scenario(name, program, tmp_path):
-    results = [(command, expected, run_command(program, tmp_path / str(index), stages, command))
+def test_scenario(name, programs, tmp_path):
+    results = [(command, expected, run_command(programs, tmp_path / str(index), stages, command))
                for index, (command, expected, stages) in enumerate(walk_case(name, {}))]
     if os.environ.get('UPDATE'):
         update_case(name, [output for _, _, output in results])

@@ -192,13 +192,3 @@ bool guestd_guest_has_failed(const struct guestd_guest *guest)
 	return guest->want_running && (guest->state == GUESTD_WAITING ||
 				       guest->state == GUESTD_CRASHED || guest->has_error);
 }
-
-json_t *guestd_request(const char *command, const char *guest, unsigned int prefer)
-{
-	return exchange(command, guest, prefer, GUESTD_TIMEOUT_MAX_S);
-}
-
-json_t *guestd_request_guest_list(unsigned int timeout_s)
-{
-	return exchange("list", "", 0, timeout_s);
-}

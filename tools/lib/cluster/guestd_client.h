@@ -86,8 +86,4 @@ bool guestd_add_missing_host(struct guestd_reply *list, uint32_t nodeid);
 /* True if a guest that should be running is waiting, has crashed, or has an error. */
 bool guestd_guest_has_failed(const struct guestd_guest *guest);
 
-/* For the callers that do not use the above yet. */
-json_t *guestd_request(const char *command, const char *guest, unsigned int prefer);
-json_t *guestd_request_guest_list(unsigned int timeout_s);
-
 #endif

@@ -90,7 +90,7 @@ const struct section *config_find_section(const struct config *config,
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
 /*
  * Returns true if the nodelist's @user_data records a change to fence.conf that was made after
- * config_version @stored_version. vcsctl/nodelist/nodelist.h describes the user data.
+ * config_version @stored_version. lib/cluster/nodelist.h describes the user data.
  */
 bool fence_conf_changed_since_version(json_t *user_data, int64_t stored_version);
 /* Returns NULL if the node has no fence device. */

@@ -97,20 +97,3 @@ bool is_today(time_t when)
 {
 	return !strcmp(format_time("%F", when).text, format_time("%F", time(NULL)).text);
 }
-
-const char *age_text(uint64_t ms, char *buf, size_t len)
-{
-	snprintf(buf, len, "%s", format_age(ms).text);
-	return buf;
-}
-
-const char *time_text(uint64_t ns, char *buf, size_t len)
-{
-	snprintf(buf, len, "%s", format_time_ns(ns).text);
-	return buf;
-}
-
-bool is_same_day(time_t a, time_t b)
-{
-	return !strcmp(format_time("%F", a).text, format_time("%F", b).text);
-}

@@ -34,9 +34,4 @@ struct short_text format_time(const char *format, time_t when);
 struct short_text format_time_ns(uint64_t ns);
 bool is_today(time_t when);
 
-/* For the callers that do not use the above yet. */
-const char *age_text(uint64_t ms, char *buf, size_t len);
-const char *time_text(uint64_t ns, char *buf, size_t len);
-bool is_same_day(time_t a, time_t b);
-
 #endif

@@ -34,7 +34,7 @@ struct vcsctl {
 	char **program;		/* the words after "--", if cmd->takes_program */
 
 	struct vcs_client *client;	/* NULL until first used */
-	/* The cache of node names, which node_name.c maintains. */
+	/* The cache of node names, which model/names.c maintains. */
 	struct node_directory *node_directories;
 };
 
@@ -80,10 +80,6 @@ struct vcsctl_cmd {
 	bool needs_root;
 	bool needs_terminal;	/* unless --yes is given */
 	int (*main)(struct vcsctl *ctl);	/* returns an exit code */
-
-	/* For the commands that still parse their own arguments. */
-	const char *options;
-	int (*run)(struct vcsctl *ctl, int argc, char **argv);
 };
 
 /* The command line */

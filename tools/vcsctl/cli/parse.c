@@ -36,7 +36,6 @@ void vcsctl_print_help(const struct vcsctl_cmd *cmd, FILE *out)
 		cmd->args, toupper(*cmd->summary), cmd->summary + 1);
 	if (cmd->about)
 		fprintf(out, "%s\n", cmd->about);
-	fputs(cmd->options ?: "", out);
 	for_each_in(option, options, nr) {
 		int column = fprintf(out, option->letter ? "  -%c, " : "      ", option->letter);
 

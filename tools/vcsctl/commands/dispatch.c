@@ -15,8 +15,6 @@ int vcsctl_run(struct vcsctl *ctl, int argc, char **argv)
 {
 	const struct vcsctl_cmd *cmd = ctl->cmd;
 
-	if (cmd->run)
-		return cmd->run(ctl, argc, argv);
 	vcsctl_parse(ctl, argc, argv, is_cluster_name_or_path);
 	if (cmd->needs_root && geteuid())
 		return vcsctl_fail(VCSCTL_DENIED, "permission denied: the %s must be run as root",

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl node drain: migrate the guests away, unmount GFS2, and leave the cluster. */
-#include "cluster_lock.h"
 #include "vcsctl/model/query.h"
 #include "vcsctl/module.h"
+#include "cluster_lock.h"
 #include "commands.h"
 #include "drain.h"
 #include "guest.h"
+#include "leave.h"
 
 /*
  * Delay between taking the drain lock and counting the votes. The previous holder releases the lock

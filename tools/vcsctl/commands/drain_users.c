@@ -17,8 +17,12 @@
 #include "lib/sys/file.h"
 #include "lib/sys/text.h"
 #include "vcsctl/model/query.h"
-#include "vcsctl/vcsctl.h"
 #include "drain.h"
+
+static bool starts_with(const char *text, const char *prefix)
+{
+	return !strncmp(text, prefix, strlen(prefix));
+}
 
 struct held_mount {
 	char *path;

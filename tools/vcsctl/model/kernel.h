@@ -4,7 +4,7 @@
 #define VCSCTL_KERNEL_H
 
 #include <libvcs.h>
-#include "vcsctl/vcsctl.h"
+#include "vcsctl/cli/cli.h"
 
 /* Open ctl->client unless it is open. Returns 0, or a negative errno with @e filled in. */
 int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e);

@@ -69,7 +69,8 @@ static void known_node_set_name(struct known_node *node, const char *name)
 }
 
 /* If @nodelist assigns the address of @node to a different node ID, returns that ID; else 0. */
-static uint32_t find_conflicting_id(const struct nodelist *nodelist, const struct cluster_node *node)
+static uint32_t find_conflicting_id(const struct nodelist *nodelist,
+				    const struct cluster_node *node)
 {
 	uint32_t other = 0;
 
@@ -299,25 +300,5 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
 				   "%s: \"%.80s\" is ambiguous: it could mean ID %u or ID %u; specify a unique name, address or node ID from \"vcsctl node list\"",
 				   dir->cluster, text, matches[0], matches[1]);
 	*nodeid = matches[0];
-	return VCSCTL_OK;
-}
-
-int prompt_to_confirm_node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-				const char *verb, const char *done)
-{
-	const struct known_node *node = directory_node(directory_get(ctl, cluster), nodeid);
-	autofree char *prompt = format("\nType the node %s to %s: ",
-				       *node->name ? "name or ID" : "ID", verb);
-	char line[NODE_NAME_SIZE + 2];
-	const char *input = vcsctl_prompt(prompt, line, sizeof(line));
-
-	if (!input)
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "cancelled: end of file on standard input; the node was not %s",
-				   done);
-	if (strcmp(input, node->id) && !known_node_has_name(node, input))
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "cancelled: the node was not %s, because you typed \"%s\" instead of %s%s%s",
-				   done, input, node->name, *node->name ? " or " : "", node->id);
 	return VCSCTL_OK;
 }

@@ -41,11 +41,4 @@ void node_name_cache_clear(struct vcsctl *ctl);
  */
 int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint32_t *nodeid);
 
-/*
- * Ask the user to confirm an action by typing the node's name or ID. @verb and @done describe the
- * action in messages, for example "fence it" and "fenced". Returns an exit code.
- */
-int prompt_to_confirm_node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-				const char *verb, const char *done);
-
 #endif

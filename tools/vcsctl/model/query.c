@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Fetches records from the kernel, and puts the names of the nodes into them. */
-#include "lib/cluster/quorum.h"
+#include "../../../include/vcs_quorum.h"
 #include "lib/sys/strbuf.h"
 #include "lib/sys/text.h"
 #include "query.h"
+
+#define NO_CLUSTER \
+	"this node is not in any cluster; join one with \"vcsctl cluster up\" or \"vcsctl cluster join\""
 
 static void record_name_nodes(struct vcsctl *ctl, const char *cluster,
 			      const struct record_type *type, void *record)
@@ -170,8 +173,7 @@ const char *query_default_cluster(struct vcsctl *ctl, bool or_ended)
 	if (clusters.nr == 1)
 		return clusters.at->name;
 	if (!clusters.nr)
-		exit(vcsctl_fail(VCSCTL_UNKNOWN,
-				 "this node is not in any cluster; join one with \"vcsctl cluster up\" or \"vcsctl cluster join\""));
+		exit(vcsctl_fail(VCSCTL_UNKNOWN, NO_CLUSTER));
 	for_each(cluster, clusters)
 		strbuf_add(&names, " %s", cluster->name);
 	exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster, one of:%s", strbuf_text(&names)));
@@ -202,7 +204,8 @@ const char *cluster_reason(const struct cluster_info *cluster)
 bool cluster_would_be_quorate(const struct cluster_info *cluster, int64_t votes,
 			      bool with_tie_breaker)
 {
-	return votes_are_quorum(votes, with_tie_breaker, cluster->quorum, cluster->expected_votes);
+	return vcs_votes_are_quorum(votes, with_tie_breaker, cluster->quorum,
+				    cluster->expected_votes);
 }
 
 bool cluster_needs_member(const struct cluster_info *cluster, struct member_list members,

@@ -116,6 +116,11 @@ static inline bool fence_is_confirmed(const struct fence_info *fence)
 	return !strcmp(fence->method, "confirmed");
 }
 
+static inline bool method_is_plugin(const struct method_info *method)
+{
+	return strcmp(method->name, "upcall") && strcmp(method->name, "manual");
+}
+
 /* False if the member has left, failed or withdrawn. */
 static inline bool group_member_is_present(const struct group_info *member)
 {

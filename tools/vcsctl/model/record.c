@@ -10,7 +10,7 @@
 #define DUMP_ATTEMPTS 5
 
 #define FIELD(type, attr, name) \
-	[VCS_A_##attr] = { offsetof(struct type, name), sizeof((struct type){}.name) }
+	[VCS_A_##attr] = { offsetof(struct type, name), sizeof(((struct type *)0)->name) }
 
 const struct record_type cluster_type = { VCS_CMD_GET_CLUSTER, sizeof(struct cluster_info), {
 	FIELD(cluster_info, CLUSTER, name),

@@ -9,7 +9,8 @@
 #define VCSCTL_RECORD_H
 
 #include <jansson.h>
-#include "lib/cluster/links.h"
+#include <libvcs.h>
+#include "lib/net/address.h"
 #include "wait_cause.h"
 
 #define RECORD_TEXT_SIZE	1024	/* has room for names in place of node IDs */

@@ -4,7 +4,7 @@
  * compares it with the causes that the modules and the daemons report.
  *
  * In a pattern, ":N" matches a node ID and ":NAME" any text. The first match counts. {node} stands
- * for that node in a sentence, and {arg} in a command.
+ * for that node in a sentence, and {arg} in a remedy's command.
  */
 #include "lib/net/tcp_probe.h"
 #include "lib/sys/array.h"
@@ -15,6 +15,8 @@
 
 #define ASK_NODE	"run \"vcsctl status\" on {node}"
 #define ASK_LISTENERS	"\"vcsctl listener list\" shows which service is affected"
+#define ASK_FENCE \
+	"see \"vcsctl log -n {arg}\"; if fencing keeps failing, power off {node} by hand, then run \"vcsctl fence confirm {arg}\""
 #define STOP_LISTENERS	"stop the services and filesystems shown by \"vcsctl listener list\""
 
 static const struct wait_cause_row {
@@ -33,9 +35,7 @@ static const struct wait_cause_row {
 	},
 	{ "fence:0", WAIT_FENCE, "the cluster is still determining which nodes must be fenced",
 	  "see \"vcsctl log\"" },
-	{ "fence:N", WAIT_FENCE, "recovery cannot start until {node} is fenced",
-	  "see \"vcsctl log -n {arg}\"; if fencing keeps failing, power off {node} by hand, then run \"vcsctl fence confirm {arg}\""
-	},
+	{ "fence:N", WAIT_FENCE, "recovery cannot start until {node} is fenced", ASK_FENCE },
 	{ "frozen:N", WAIT_FAULT, "{node} has frozen a GFS2 filesystem, which blocks all writes",
 	  "run \"fsfreeze --unfreeze MOUNTPOINT\" on {node}" },
 	{ "group", WAIT_OTHER, "a local service is registering with the cluster", ASK_LISTENERS },
@@ -127,32 +127,32 @@ void wait_cause_name_node(struct wait_cause *cause, const char *label, const cha
 		 cause->text, argument);
 }
 
-static void add_expanded(struct strbuf *out, const struct wait_cause *cause, const char *text)
+static char *expand(const char *text, const char *label, const char *argument)
 {
+	struct strbuf out = {};
+
 	for (const char *at; (at = strchr(text, '{')); text = strchr(at, '}') + 1)
-		strbuf_add(out, "%.*s%s", (int)(at - text), text,
-			   at[1] == 'n' ? cause->node : strchr(cause->label, ':') + 1);
-	strbuf_add(out, "%s", text);
+		strbuf_add(&out, "%.*s%s", (int)(at - text), text, at[1] == 'n' ? label : argument);
+	strbuf_add(&out, "%s", text);
+	return strbuf_take(&out);
 }
 
 char *wait_cause_explain(const struct wait_cause *cause, int64_t age_ms)
 {
-	struct strbuf out = {};
+	autofree char *meaning = expand(cause->row ? cause->row->meaning : "", cause->node, "");
 
-	strbuf_add(&out, "%s", cause->kind ? cause->label : "nothing");
-	if (age_ms >= 0)
-		strbuf_add(&out, ", for %s", format_age(age_ms).text);
-	if (cause->row) {
-		strbuf_add(&out, "; ");
-		add_expanded(&out, cause, cause->row->meaning);
-	}
-	return strbuf_take(&out);
+	return format("%s%s%s%s%s", cause->kind ? cause->label : "nothing",
+		      age_ms < 0 ? "" : ", for ", age_ms < 0 ? "" : format_age(age_ms).text,
+		      *meaning ? "; " : "", meaning);
 }
 
 char *wait_cause_remedy(const struct wait_cause *cause)
 {
-	struct strbuf out = {};
+	return expand(cause->row ? cause->row->remedy : "", cause->node,
+		      cause->nodeid ? strchr(cause->label, ':') + 1 : "");
+}
 
-	add_expanded(&out, cause, cause->row ? cause->row->remedy : "");
-	return strbuf_take(&out);
+char *wait_cause_fence_remedy(const char *label, const char *argument)
+{
+	return expand(ASK_FENCE, label, argument);
 }

@@ -33,5 +33,7 @@ void wait_cause_name_node(struct wait_cause *cause, const char *label, const cha
 [[nodiscard]] char *wait_cause_explain(const struct wait_cause *cause, int64_t age_ms);
 /* Returns "" if there is none. The caller frees the result. */
 [[nodiscard]] char *wait_cause_remedy(const struct wait_cause *cause);
+/* The remedy of "fence:N", for a fence that no listener waits for. */
+[[nodiscard]] char *wait_cause_fence_remedy(const char *label, const char *argument);
 
 #endif
