@@ -8,7 +8,7 @@ generated genl.h declares.
 Within a directory, no files call each other in a cycle.
 
 The programs in tools/ are independent of each other: what they share is in
-tools/lib or libvcs.
+tools/lib or libvcs. vcsctl and tools/lib are layered like the modules.
 """
 
 import graphlib
@@ -30,6 +30,12 @@ LAYERS = {
     'reserve_plugin': [],
     'vcs_dlm': [],
 }
+# Likewise, but an entry may also be a .c file with its header.
+TOOL_LAYERS = {
+    'tools/lib': ['sys', 'net', 'disk', 'fence', 'cluster'],
+    'tools/vcsctl': ['cli', 'config', 'interface', 'module', 'model', 'inspect', 'diagnose',
+                     'commands'],
+}
 TOOL_LIBRARIES = ('lib', 'libvcs', 'service')
 FUNCTION = r'^(?!static\b|typedef\b|return\b|else\b)[a-z][^\n;={}()]*?\b(\w+)\([^;{}]*?\)'
 DEFINITION = FUNCTION + r'\n\{'
@@ -41,8 +47,9 @@ def without_comments_and_strings(text):
 
 def layer_violations(tree, module):
     def layer(path):
-        layers, directory = LAYERS[module], path.split('/')[1]
-        return layers.index(directory) if directory in layers else len(layers)
+        layers = (LAYERS | TOOL_LAYERS)[module]
+        name = re.split(r'/|\.[ch]$', os.path.relpath(path, module))[0]
+        return layers.index(name) if name in layers else len(layers)
 
     def find_matches(regex, path, text):
         for match in re.finditer(regex, text, re.MULTILINE):
@@ -52,17 +59,17 @@ def layer_violations(tree, module):
     code = {path: without_comments_and_strings(read(tree, path))
             for path in tracked_files(tree, f'{module}/*.[ch]')}
     defined_in = {name: path for path, text in code.items() if path.endswith('.c')
-                  for name in re.findall(DEFINITION, text, re.MULTILINE)}
+                  for name in re.findall(DEFINITION, text, re.MULTILINE) if name != 'main'}
     for path, text in code.items():
         for place, name in find_matches(r'^#include "([^"]+)"', path, read(tree, path)):
             candidates = (os.path.normpath(f'{directory}/{name}')
-                          for directory in (os.path.dirname(path), module))
+                          for directory in (os.path.dirname(path), module.split('/')[0]))
             header = next((header for header in candidates if header in code), path)
             if layer(header) > layer(path):
                 yield f'{place}: includes {header} from a higher layer'
         if path.endswith('/genl.h'):
             continue
-        if path.endswith('.h'):
+        if path.endswith('.h') and module in LAYERS:
             for place, name in find_matches(DECLARATION, path, text):
                 source = defined_in.get(name)
                 if source and not source.startswith((path[:-2] + '.c', path[:-2] + '_')):
@@ -73,7 +80,8 @@ def layer_violations(tree, module):
                     yield f'{place}: calls {name}() from a higher layer, {defined_in[name]}'
 
 def test_no_upward_dependencies(tree=TOP):
-    assert_no_findings(text for module in LAYERS for text in layer_violations(tree, module))
+    assert_no_findings(text for module in LAYERS | TOOL_LAYERS
+                       for text in layer_violations(tree, module))
 
 
 def find_call_cycle(tree, directory):

@@ -8,7 +8,7 @@
 
 #include <semaphore.h>
 #include <stdatomic.h>
-#include "lib/cluster/record_dirs.h"
+#include "lib/sys/record_dirs.h"
 #include "config.h"
 
 #define NODELIST_DIR		STATE_DIR

@@ -5,8 +5,8 @@
  */
 #include <poll.h>
 #include <string.h>
+#include "lib/cluster/fs_claim.h"
 #include "lib/cluster/patch_level.h"
-#include "lib/disk/fs_claim.h"
 #include "lib/disk/fs_location.h"
 #include "lib/disk/gfs2_disk.h"
 #include "lib/disk/reserved_disks.h"

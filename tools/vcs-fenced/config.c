@@ -5,9 +5,9 @@
  */
 #include <err.h>
 #include <sys/stat.h>
-#include "lib/cluster/record_dirs.h"
 #include "lib/sys/clock.h"
 #include "lib/sys/file.h"
+#include "lib/sys/record_dirs.h"
 #include "lib/sys/strbuf.h"
 #include "fenced.h"
 

@@ -5,6 +5,7 @@
  */
 #include <err.h>
 #include "lib/cluster/conf.h"
+#include "lib/cluster/node_label.h"
 #include "lib/sys/file.h"
 #include "lib/sys/strbuf.h"
 #include "lib/sys/text.h"

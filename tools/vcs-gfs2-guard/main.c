@@ -15,7 +15,7 @@
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include "lib/disk/fs_claim.h"
+#include "lib/cluster/fs_claim.h"
 #include "lib/sys/array.h"
 #include "lib/sys/file.h"
 #include "programs.h"

@@ -12,9 +12,9 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <syslog.h>
-#include "lib/cluster/record_dirs.h"
 #include "lib/disk/multipathd.h"
 #include "lib/sys/log.h"
+#include "lib/sys/record_dirs.h"
 #include "multipath.h"
 
 #define HELD_DIR	RUN_DIR "/held-paths"

@@ -15,9 +15,9 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include "lib/sys/file.h"
-#include "lib/cluster/record_dirs.h"
 #include "lib/cluster/state_version.h"
+#include "lib/sys/file.h"
+#include "lib/sys/record_dirs.h"
 #include "convert.h"
 #include "ini_upgrade.h"
 

@@ -8,9 +8,9 @@
 #include <limits.h>
 #include <sys/utsname.h>
 #include "lib/cluster/patch_level.h"
-#include "lib/cluster/record_dirs.h"
 #include "lib/sys/array.h"
 #include "lib/sys/file.h"
+#include "lib/sys/record_dirs.h"
 #include "lib/sys/strbuf.h"
 #include "module.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests when a distrusted fence device becomes trusted again (safety.rst, S10). */
-#include "lib/cluster/record_dirs.h"
+#include "lib/sys/record_dirs.h"
 
 static const char *const test_dirs[NR_RECORD_DIRS] = { "run", "var" };
 

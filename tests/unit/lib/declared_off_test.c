@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include "lib/cluster/record_dirs.h"
+#include "lib/sys/record_dirs.h"
 
 static const char *const test_dirs[NR_RECORD_DIRS] = { "run", "var" };
 

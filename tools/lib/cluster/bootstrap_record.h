@@ -11,8 +11,8 @@
 #ifndef LIB_BOOTSTRAP_RECORD_H
 #define LIB_BOOTSTRAP_RECORD_H
 
-#include "node.h"
-#include "record_dirs.h"
+#include "lib/net/node.h"
+#include "lib/sys/record_dirs.h"
 
 #define BOOTSTRAP_RECORD_DIR	STATE_DIR
 /* A printf format, which takes the cluster name. */

@@ -10,9 +10,9 @@
 #define LIB_CLUSTER_CONF_H
 
 #include <limits.h>
+#include "lib/net/node.h"
 #include "lib/sys/array.h"
 #include "lib/sys/ini_file.h"
-#include "node.h"
 
 #define CONF_DIR	"/etc/vcs"
 #define CONF_PORT	5440	/* default UDP port of the cman provider */

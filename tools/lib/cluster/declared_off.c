@@ -13,9 +13,9 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "declared_off.h"
 #include "lib/sys/file.h"
-#include "record_dirs.h"
+#include "lib/sys/record_dirs.h"
+#include "declared_off.h"
 
 /* Returns the path of a node's record, in a static buffer. */
 static const char *declared_off_path(const char *directory, const char *cluster, uint32_t nodeid)

@@ -3,7 +3,7 @@
 #ifndef LIB_NODE_LABEL_H
 #define LIB_NODE_LABEL_H
 
-#include "node.h"
+#include "lib/net/node.h"
 
 /*
  * Reads the name of a node from @dir/@cluster.conf or, without such a file, from corosync.conf.

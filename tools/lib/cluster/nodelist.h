@@ -19,8 +19,8 @@
 #define LIB_NODELIST_H
 
 #include <jansson.h>
+#include "lib/net/node.h"
 #include "lib/sys/array.h"
-#include "node.h"
 
 #define USER_DATA_DISK_DIGEST	"disk_digest"
 

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <zlib.h>
-#include "lib/cluster/record_dirs.h"
+#include "lib/sys/record_dirs.h"
 #include "fs_location.h"
 #include "gfs2_super.h"
 #include "identity.h"

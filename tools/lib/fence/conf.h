@@ -4,7 +4,7 @@
 #define LIB_FENCE_CONF_H
 
 #include <jansson.h>
-#include "lib/cluster/node_label.h"
+#include "lib/net/node.h"
 #include "lib/sys/ini_file.h"
 #include "address.h"
 #include "permissions.h"

@@ -15,9 +15,9 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 #include <syslog.h>
-#include "lib/cluster/record_dirs.h"
 #include "lib/sys/file.h"
 #include "lib/sys/log.h"
+#include "lib/sys/record_dirs.h"
 #include "distrust.h"
 
 struct record_path {

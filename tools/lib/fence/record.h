@@ -4,7 +4,7 @@
 #define LIB_FENCE_RECORD_H
 
 #include <time.h>
-#include "lib/cluster/record_dirs.h"
+#include "lib/sys/record_dirs.h"
 #include "address.h"
 
 #define FENCE_RECORD_DIR	STATE_DIR "/fence-tests"

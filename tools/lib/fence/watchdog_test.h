@@ -8,7 +8,7 @@
 #define LIB_WATCHDOG_TEST_H
 
 #include <linux/vcs_reserve.h>
-#include "lib/cluster/record_dirs.h"
+#include "lib/sys/record_dirs.h"
 
 /*
  * The other nodes assume that the watchdog resets the node within this time of the last ping. The

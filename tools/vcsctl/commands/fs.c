@@ -4,7 +4,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <sys/stat.h>
-#include "lib/disk/fs_claim.h"
+#include "lib/cluster/fs_claim.h"
 #include "lib/disk/fs_location.h"
 #include "commands.h"
 

@@ -4,10 +4,10 @@
  * for quorum, not just for the first view, so that a script can use the cluster immediately.
  */
 #include "lib/cluster/key.h"
-#include "lib/cluster/record_dirs.h"
 #include "lib/cluster/state_version.h"
 #include "lib/fence/run.h"
 #include "lib/sys/file.h"
+#include "lib/sys/record_dirs.h"
 #include "lib/sys/virtual_host.h"
 #include "service/store.h"
 #include "override.h"

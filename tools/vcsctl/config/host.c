@@ -10,8 +10,8 @@
 #include <netdb.h>
 #include <sys/stat.h>
 #include "../../../include/vcs_join_rules.h"
-#include "lib/cluster/record_dirs.h"
 #include "lib/sys/file.h"
+#include "lib/sys/record_dirs.h"
 #include "conf.h"
 
 #define LISTED_MAX	8	/* addresses or nodes in an error message */

@@ -91,11 +91,11 @@ static void add_dlm_link(const struct dlm_link *link, void *arg)
 	*list_add(s->dlm_links) = *link;
 }
 
-static void add_if_silent(uint32_t nodeid, const char *report, void *arg)
+static void add_if_silent(uint32_t nodeid, const char *text, void *arg)
 {
 	struct id_list *silent = arg;
 
-	if (!*report)
+	if (!*text)
 		*list_add(*silent) = nodeid;
 }
 

@@ -4,14 +4,14 @@
 #include <poll.h>
 #include <stdarg.h>
 #include <sys/stat.h>
+#include "lib/disk/reserved_disks.h"
 #include "lib/sys/cleanup.h"
 #include "lib/sys/clock.h"
-#include "lib/cluster/dlm_group.h"
+#include "lib/sys/record_dirs.h"
+#include "dlm_group.h"
 #include "fs_claim.h"
-#include "lib/cluster/group_members.h"
-#include "lib/cluster/node_label.h"
-#include "lib/cluster/record_dirs.h"
-#include "reserved_disks.h"
+#include "group_members.h"
+#include "node_label.h"
 
 #define START_TIMEOUT_MS	5000
 #define RETRY_MS		50

@@ -7,7 +7,7 @@
 #define LIB_NODE_H
 
 #include <libvcs.h>
-#include "lib/net/address.h"
+#include "address.h"
 
 #define NODE_NAME_SIZE	256
 
@@ -16,7 +16,7 @@ struct cluster_node {
 	uint32_t votes;
 	char name[NODE_NAME_SIZE];	/* host name, or "" */
 	/* Link N talks to link N of the other nodes. The address of link 0 identifies the node. */
-	union { struct link_addr links[VCS_LINKS_MAX]; struct { int family; struct in6_addr addr; }; };
+	struct link_addr links[VCS_LINKS_MAX];
 	uint16_t port;			/* UDP, in host byte order; 0 for conf_port() */
 
 	int line;			/* of [node N] in NAME.conf */

@@ -11,7 +11,7 @@
 #define LIB_FS_CLAIM_H
 
 #include <libvcs.h>
-#include "gfs2_super.h"
+#include "lib/disk/gfs2_super.h"
 
 #define CLAIM_REASON_MAX	512
 /*
