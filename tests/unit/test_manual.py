@@ -18,8 +18,8 @@ OPTIONS = [
      'vcs-corosyncd.8'),
     ('tools/vcs-corosyncd/*.c', r'_option\(opt, "(\w+)="', 'The userbridge provider',
      'vcs-corosyncd.8'),
-    # Skip the keys "peers" and "disks": the parser matches them only to reject them.
-    ('tools/vcsctl/config/conf.c', r'strcmp\(key, "(?!peers"|disks")(\w+)"',
+    # Skip the keys that the parser matches only to reject them.
+    ('tools/lib/cluster/conf.c', r'strcmp\(key, "(?!peers|disks|nodeid|machine_id|bind)(\w+)"',
      'Cluster configuration file', 'vcs-cluster.conf.5'),
     ('tools/lib/fence/conf_parse.c', r'strn?cmp\(key, "(\w+)', 'Fence configuration file',
      'vcs-fence.conf.5'),

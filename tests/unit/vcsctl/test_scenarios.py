@@ -119,7 +119,8 @@ def apply_line(state, head, body):
     keys, defaults = KINDS[kind]
     first = words.pop(0) if keys else ''
     span = re.fullmatch(r'(.*?)(\d+)\.\.(\d+)', first)
-    for name in [f'{span[1]}{n}' for n in range(int(span[2]), int(span[3]) + 1)] if span else [first]:
+    names = [span[1] + str(n) for n in range(int(span[2]), int(span[3]) + 1)] if span else [first]
+    for name in names:
         parts = name.rsplit('/', len(keys.split()) - 1) if keys else ['']
         key = kind, f'{name}#{sum(k == "log" for k, _ in state)}' if kind == 'log' else name
         pairs = words if key in state else defaults.split() + words

@@ -15,7 +15,8 @@ SOURCES = 'vcs', 'vcs_dlm', '*_plugin', 'tools/vcs-*'
 
 # The code that spells out a cause. The buffers have these names wherever they hold one.
 REPORTS = re.compile(r'''
-    (?:strscpy|snprintf)\( (?:text,[^;]*WAITING_LEN | wait_cond, | [\w>-]*waiting_for, | cause,) [^;]*
+    (?:strscpy|snprintf)\( (?:text,[^;]*WAITING_LEN | wait_cond, | [\w>-]*waiting_for, | cause,)
+        [^;]*
   | snprintf\((?P<buffer>\w+), [^;]*;\s* vcs_listener_set_waiting_for\(\w+,\ (?P=buffer)\)
   | vcs_listener_set_waiting_for\( [^;]*
   | phase_to_wait_reason\(enum (?s:.*?) \n\}''', re.VERBOSE)
