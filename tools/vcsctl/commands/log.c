@@ -117,8 +117,8 @@ static void print_rows(struct log_reader *reader, struct log_list log)
 		struct short_text when = format_time_ns(entry->time_ns);
 
 		print_row(reader, reader->show_date ? when.text : strchr(when.text, ' ') + 1,
-			  entry_node(reader->ctl, entry), vcs_enum_name(VCS_A_LOG_CODE, entry->code),
-			  entry->text);
+			  entry_node(reader->ctl, entry),
+			  vcs_enum_name(VCS_A_LOG_CODE, entry->code), entry->text);
 	}
 }
 

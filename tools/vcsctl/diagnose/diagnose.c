@@ -89,8 +89,8 @@ const char *finding_message(const struct finding *finding)
 
 json_t *finding_json(const struct finding *finding)
 {
-	return json_pack("{s:s, s:s, s:s, s:s, s:I, s:s, s:s}", "status",
-			 severity_names[finding->severity],
+	return json_pack("{s:s, s:s, s:s, s:s, s:I, s:s, s:s}",
+			 "status", severity_names[finding->severity],
 			 "subject", finding->subject, "message", finding_message(finding),
 			 "code", finding->rule->code, "nodeid", (json_int_t)finding->nodeid,
 			 "text", finding->text, "remedy", finding->remedy);

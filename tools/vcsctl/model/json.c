@@ -96,16 +96,14 @@ static json_t *guests_json(const struct snapshot *s)
 
 	for (size_t i = 0; s->guests && i < s->guests->nr_guests; i++) {
 		const struct guestd_guest *guest = &s->guests->guests[i];
+		json_t *one = json_pack("{s:s, s:s, s:s, s:I, s:s*, s:s}", "guest", guest->name,
+					"target_state", guest->want_running ? "running" : "stopped",
+					"state", guestd_state_names[guest->state],
+					"host", (json_int_t)guest->host,
+					"host_name", name_of(s, guest->host),
+					"message", guest->message);
 
-		json_array_append_new(out,
-				      json_pack("{s:s, s:s, s:s, s:I, s:s*, s:s}", "guest",
-						guest->name,
-						"target_state",
-						guest->want_running ? "running" : "stopped",
-						"state", guestd_state_names[guest->state],
-						"host", (json_int_t)guest->host,
-						"host_name", name_of(s, guest->host),
-						"message", guest->message));
+		json_array_append_new(out, one);
 	}
 	return out;
 }

@@ -22,7 +22,7 @@ struct wait_cause {
 	uint32_t nodeid;			/* the node that the cause names, or 0 */
 	const struct wait_cause_row *row;	/* NULL for a third-party listener's own cause */
 	char text[VCS_LISTENER_NAME_MAX + 16];	/* as reported: "fence:3" */
-	char label[300];			/* for people: "fence:node3" */
+	char label[300];			/* human-readable: "fence:node3" */
 	char node[256];				/* for sentences: "node3" or "node 3" */
 };
 
