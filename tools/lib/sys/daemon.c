@@ -119,7 +119,7 @@ void daemon_protect_from_starvation(void)
 		log_text(LOG_WARNING, "cannot raise the scheduling priority: %m");
 }
 
-int daemon_open_signalfd(bool hangup)
+static int open_signalfd(bool hangup)
 {
 	sigset_t set;
 	int fd;
@@ -224,7 +224,7 @@ struct loop *daemon_start(void)
 {
 	static struct watch signals, keepalive;
 	/* A SIGHUP must not end the daemon while it locks its memory. */
-	int fd = daemon_open_signalfd(true);
+	int fd = open_signalfd(true);
 
 	detach_and_protect();
 	loop = loop_new();
@@ -249,7 +249,7 @@ bool daemon_start_thread(void *(*run)(void *arg), void *arg)
 int daemon_start_without_loop(void)
 {
 	detach_and_protect();
-	return daemon_open_signalfd(false);
+	return open_signalfd(false);
 }
 
 void daemon_ready(void)

@@ -64,10 +64,8 @@ void daemon_set_status(const char *fmt, ...);
 int daemon_run(void);
 void daemon_stop(int status);
 
-/* Parts of daemon_start(). A forked child does not inherit the locking of its memory. */
+/* For a forked child, which does not inherit the locking of its memory. */
 void daemon_protect_from_starvation(void);
-/* Blocks SIGINT, SIGTERM and, if @hangup, SIGHUP, and returns a signalfd. Ignores SIGPIPE. */
-int daemon_open_signalfd(bool hangup);
 bool fd_is_journal(int fd);
 
 #endif
