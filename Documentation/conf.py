@@ -17,8 +17,9 @@ project = 'Virtual Cluster Switch'
 version = release = re.search(r'VCS_VERSION "(.*)"',
                               (TOP / 'include/vcs_version.h').read_text())[1]
 
-extensions = ['source_docs', 'sphinx.ext.autosectionlabel']
+extensions = ['source_docs', 'sphinx.ext.autosectionlabel', 'sphinx.ext.graphviz']
 autosectionlabel_prefix_document = True
+graphviz_output_format = 'svg'
 
 # Warn about references to undocumented functions, but not about types such as u32 in prototypes.
 nitpicky = True

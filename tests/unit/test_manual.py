@@ -10,22 +10,17 @@ import support
 pytestmark = pytest.mark.quick
 
 # Each entry has a glob of source files, a regular expression that extracts option names from them,
-# and the section of reference/options.rst and the manual page that must document these options.
+# and the page that must have an entry for each of these options.
 OPTIONS = [
-    ('vcs/core/options.c', r'\(opt, "(\w+)="', 'Core', 'vcs-cluster.conf.5'),
-    ('cman_plugin/options.c', r'"(\w+)=%s" \}', 'The cman provider', 'vcs-cluster.conf.5'),
-    ('userbridge_plugin/*.c', r'strncmp\(opt, "(\w+)="', 'The userbridge provider',
-     'vcs-corosyncd.8'),
-    ('tools/vcs-corosyncd/*.c', r'_option\(opt, "(\w+)="', 'The userbridge provider',
-     'vcs-corosyncd.8'),
-    # Skip the keys that the parser matches only to reject them.
-    ('tools/lib/cluster/conf.c', r'strcmp\(key, "(?!peers|disks|nodeid|machine_id|bind)(\w+)"',
-     'Cluster configuration file', 'vcs-cluster.conf.5'),
-    ('tools/lib/fence/conf_parse.c', r'strn?cmp\(key, "(\w+)', 'Fence configuration file',
-     'vcs-fence.conf.5'),
-    ('*_plugin/*.c', r'\nmodule_param\w*\((\w+)', 'Module parameters', None),
-    ('tools/vcs-*d/main.c', r'\{ "(?!help")([\w-]+)", (?:\w+_argument|\'\w\', \.|0, \.)',
-     'Daemon options', None),
+    ('vcs/core/options.c', r'\(opt, "(\w+)="', 'man/vcs-cluster.conf.5'),
+    ('cman_plugin/options.c', r'"(\w+)=%s" \}', 'man/vcs-cluster.conf.5'),
+    ('userbridge_plugin/*.c', r'strncmp\(opt, "(\w+)="', 'man/vcs-corosyncd.8'),
+    ('tools/vcs-corosyncd/*.c', r'_option\(opt, "(\w+)="', 'man/vcs-corosyncd.8'),
+    # Skip the keys "peers" and "disks": the parser matches them only to reject them.
+    ('tools/vcsctl/config/conf.c', r'strcmp\(key, "(?!peers"|disks")(\w+)"',
+     'man/vcs-cluster.conf.5'),
+    ('tools/lib/fence_conf_parse.c', r'strn?cmp\(key, "(\w+)', 'man/vcs-fence.conf.5'),
+    ('*_plugin/*.c', r'\nmodule_param\w*\((\w+)', 'reference/options'),
 ]
 
 
@@ -39,34 +34,31 @@ def read_sections(name):
     return dict(zip(parts[1::2], parts[2::2]))
 
 
-def read_option_table_rows(heading):
-    rows = read_sections('reference/options')[heading].split('\n   * - ')
-    return [row.split('\n     - ') for row in rows if row.startswith('``')]
+def find_names(files, pattern):
+    return {name for path in support.TOP.glob(files)
+            for name in re.findall(pattern, path.read_text())}
 
 
-@pytest.mark.parametrize('files, pattern, heading, manual_page', OPTIONS,
-                         ids=[option[0] for option in OPTIONS])
-def test_every_option_is_documented(files, pattern, heading, manual_page):
-    names = {name for path in support.TOP.glob(files)
-             for name in re.findall(pattern, path.read_text())}
+def documented_names(page):
+    """Return the words in the terms of the page's definition lists."""
+    terms = re.findall(r'^(``.*)\n +\S', read_page(page), re.MULTILINE)
+    return {word for term in terms for word in re.findall(r'\w[\w-]*', term)}
+
+
+@pytest.mark.parametrize('files, pattern, page', OPTIONS, ids=[option[0] for option in OPTIONS])
+def test_every_option_is_documented(files, pattern, page):
+    names = find_names(files, pattern)
     assert names, f'the pattern no longer matches {files}'
-    assert names <= {word for row in read_option_table_rows(heading)
-                     for word in re.findall(r'\w[\w-]*', row[0])}
-    if manual_page:
-        assert names <= set(re.findall(r'^``(\w+)', read_page(f'man/{manual_page}'), re.MULTILINE))
+    assert names <= documented_names(page)
 
 
-@pytest.mark.parametrize('heading, manual_page',
-                         sorted({option[2:] for option in OPTIONS if option[3]}))
-def test_reference_and_man_pages_agree_on_defaults_and_limits(heading, manual_page):
-    for name, default, limits, *_ in read_option_table_rows(heading):
-        entries = re.findall(rf'^``{name.strip("`")}\b.*\n((?:   .*\n|\n)+)',
-                             read_page(f'man/{manual_page}'), re.MULTILINE)
-        text = ' '.join(' '.join(entries).split())
-        if default.isdigit():
-            assert re.search(rf'default (is )?{default}\b', text), name
-        if re.fullmatch(r'\d+ to \d+', limits):
-            assert re.search(rf'\b{limits}\b', text), name
+def test_every_daemon_option_is_documented():
+    pattern = r'\{ "([\w-]+)", (?:\w+_argument|\'\w\', \.|0, \.)'
+    options = {path.name: find_names(f'tools/{path.name}/main.c', pattern)
+               for path in support.TOP.glob('tools/vcs-*d')}
+    assert 'trust-lio' in options['vcs-pathd']
+    for daemon, names in options.items():
+        assert names <= documented_names(f'man/{daemon}.8'), daemon
 
 
 def test_every_vcsctl_command_and_option_is_documented(shell):
