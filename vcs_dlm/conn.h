@@ -7,7 +7,7 @@
 #include <linux/workqueue.h>
 
 #define CONN_PORT		21064
-/* Smaller than the packets of the membership protocols, so that an MTU fault cannot matter. */
+/* Fits nearly any MTU. The first message fills a segment, so an MTU fault keeps the link down. */
 #define CONN_SEGMENT_SIZE	1024
 #define CONN_BUFFER_SIZE	7168
 
