@@ -16,7 +16,7 @@
 
 #include "plock_image.h"
 
-/* The bytes that tools/vcs-guestd/image_locks.c looks for. */
+/* The bytes that tools/vcs-guestd/virt/image_locks.c looks for. */
 const u64 image_offsets[IMAGE_BYTES] = { 101, 201, 1000 };
 
 static int compare_owner(const void *key, const struct rb_node *node)
