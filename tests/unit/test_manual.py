@@ -16,10 +16,10 @@ OPTIONS = [
     ('cman_plugin/options.c', r'"(\w+)=%s" \}', 'man/vcs-cluster.conf.5'),
     ('userbridge_plugin/*.c', r'strncmp\(opt, "(\w+)="', 'man/vcs-corosyncd.8'),
     ('tools/vcs-corosyncd/*.c', r'_option\(opt, "(\w+)="', 'man/vcs-corosyncd.8'),
-    # Skip the keys "peers" and "disks": the parser matches them only to reject them.
-    ('tools/vcsctl/config/conf.c', r'strcmp\(key, "(?!peers"|disks")(\w+)"',
+    # Skip the keys that the parser matches only to reject them.
+    ('tools/lib/cluster/conf.c', r'strcmp\(key, "(?!peers|disks|nodeid|machine_id|bind)(\w+)"',
      'man/vcs-cluster.conf.5'),
-    ('tools/lib/fence_conf_parse.c', r'strn?cmp\(key, "(\w+)', 'man/vcs-fence.conf.5'),
+    ('tools/lib/fence/conf_parse.c', r'strn?cmp\(key, "(\w+)', 'man/vcs-fence.conf.5'),
     ('*_plugin/*.c', r'\nmodule_param\w*\((\w+)', 'reference/options'),
 ]
 
