@@ -248,10 +248,7 @@ static bool watch_handle(struct watch *watch, uint64_t handle,
 {
 	int fd;
 
-	if (get_fd(handle, &fd) != CS_OK)
-		return false;
-	loop_watch(cs.loop, watch, fd, NULL);
-	return true;
+	return get_fd(handle, &fd) == CS_OK && loop_try_watch(cs.loop, watch, fd, NULL);
 }
 
 static void close_handle(struct watch *watch, uint64_t *handle, cs_error_t (*finalize)(uint64_t))

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The control socket, which only root can use. See lib/cluster/guestd_client.h. */
 #include <stdckdint.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include "lib/sys/array.h"
 #include "guestd.h"
 
 #define LOCK		"/run/vcs-guestd.lock"
@@ -170,9 +170,12 @@ static void on_request(struct watch *client)
 static void on_connection(struct watch *listener)
 {
 	int fd = accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	struct watch *client = fd < 0 ? NULL : calloc(1, sizeof(*client));
 
-	if (fd >= 0)
-		loop_watch(server.loop, or_abort(calloc(1, sizeof(struct watch))), fd, on_request);
+	if (fd < 0 || (client && loop_try_watch(server.loop, client, fd, on_request)))
+		return;
+	free(client);
+	close(fd);
 }
 
 bool server_open(struct loop *loop, struct node *node, const struct job_context *template)

@@ -56,8 +56,10 @@ static void *worker_main(void *arg)
 
 bool workers_start_job(const struct job_context *template, const struct job *job, int client)
 {
-	struct job_context *ctx = or_abort(malloc(sizeof(*ctx)));
+	struct job_context *ctx = malloc(sizeof(*ctx));
 
+	if (!ctx)
+		return false;
 	*ctx = *template;
 	ctx->job = *job;
 	ctx->client = client;

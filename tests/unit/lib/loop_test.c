@@ -3,6 +3,7 @@
  * Tests that a timer of the event loop never expires early, because that would shorten a fence
  * delay.
  */
+#include <errno.h>
 #include <unistd.h>
 #include "lib/sys/clock.h"
 #include "lib/sys/loop.h"
@@ -46,11 +47,25 @@ static void restarting_a_timer_cancels_its_earlier_deadline(void **state)
 	assert_true(now_ms() - started_ms >= DELAY_MS);
 }
 
+static void failure_to_watch_need_not_end_the_process(void **state)
+{
+	struct watch watch = {};
+	int fds[2];
+
+	assert_false(loop_try_watch(loop, &watch, -1, stop_loop));
+	assert_int_equal(errno, EBADF);
+	assert_false(pipe(fds) || close(fds[1]));
+	assert_true(loop_try_watch(loop, &watch, fds[0], stop_loop));
+	loop_run(loop);
+	watch_close(&watch);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(timer_delay_is_measured_from_the_start_call),
 		cmocka_unit_test(restarting_a_timer_cancels_its_earlier_deadline),
+		cmocka_unit_test(failure_to_watch_need_not_end_the_process),
 	};
 
 	loop = loop_new();

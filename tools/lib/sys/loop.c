@@ -4,6 +4,7 @@
  * process, and the loop remains usable after it has been stopped.
  */
 #include <err.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -42,7 +43,13 @@ void loop_free(struct loop *loop)
 
 void loop_run_once(struct loop *loop, int ms)
 {
-	exit_on_error(sd_event_run(loop->event, ms < 0 ? UINT64_MAX : ms * 1000ULL));
+	int ret = sd_event_run(loop->event, ms < 0 ? UINT64_MAX : ms * 1000ULL);
+
+	/* sd-event enlarges its queues here for new sources. The events stay pending. */
+	if (ret == -ENOMEM)
+		usleep(10 * 1000);
+	else
+		exit_on_error(ret);
 }
 
 void loop_run(struct loop *loop)
@@ -70,12 +77,22 @@ static int on_fd_ready(sd_event_source *source, int, uint32_t, void *watch)
 	return on_timer_expired(source, 0, watch);
 }
 
-void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch))
+bool loop_try_watch(struct loop *loop, struct watch *watch, int fd,
+		    void (*ready)(struct watch *watch))
 {
 	watch->fd = fd;
 	watch->ready = ready;
-	exit_on_error(sd_event_add_io(loop->event, &watch->source, fd, EPOLLIN, on_fd_ready,
-				      watch));
+
+	int ret = sd_event_add_io(loop->event, &watch->source, fd, EPOLLIN, on_fd_ready, watch);
+
+	errno = -ret;
+	return ret >= 0;
+}
+
+void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch))
+{
+	if (!loop_try_watch(loop, watch, fd, ready))
+		exit_on_error(-errno);
 }
 
 void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,

@@ -31,6 +31,9 @@ void loop_stop(struct loop *loop);
 
 /* Calls @ready whenever @fd is readable; NULL only wakes the loop. Exits the process on failure. */
 void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch));
+/* The same, but returns false with errno set. For a daemon that is already serving. */
+[[nodiscard]] bool loop_try_watch(struct loop *loop, struct watch *watch, int fd,
+				  void (*ready)(struct watch *watch));
 /* Starts or restarts a one-shot timer. Only the first start after watch_stop() allocates memory. */
 void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 		      void (*ready)(struct watch *timer));
