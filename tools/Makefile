@@ -57,7 +57,8 @@ libvcs_soname := libvcs.so.6
 # $(call objects_in,DIRECTORY), relative to the top directory.
 objects_in = $(patsubst $(top)/%.c,$(out)/obj/%.o, \
 	$(wildcard $(top)/$(1)/*.c $(top)/$(1)/*/*.c))
-link = $(call run,LD,$(CC) $(CFLAGS) $(hardened) $(LDFLAGS) $(link_flags) -o $@ \
+link_flags := -pie
+link = $(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) $(link_flags) -Wl,-z,relro,-z,now -o $@ \
 	$(filter %.o,$^) $(filter %.a,$^) $(ldlibs))
 skip_notice = $(if $(filter install,$(MAKECMDGOALS)),,echo "skipping $(1):" \
 	"the $(2) headers are missing; run scripts/deps $(2) to install them")
@@ -92,7 +93,7 @@ $(out)/lib/libvcs.a $(out)/lib/$(libvcs_soname): $(call objects_in,tools/libvcs)
 $(out)/obj/tools/libvcs/%.o: flags += -fPIC
 
 $(out)/lib/$(libvcs_soname): private link_flags := -shared -Wl,-soname,$(libvcs_soname) \
-	-Wl,-z,defs,-z,now -Wl,--version-script,$(here)/libvcs/libvcs.map,--no-undefined-version
+	-Wl,-z,defs -Wl,--version-script,$(here)/libvcs/libvcs.map,--no-undefined-version
 $(out)/lib/$(libvcs_soname): $(here)/libvcs/libvcs.map
 	@mkdir -p $(@D)
 	$(link)
