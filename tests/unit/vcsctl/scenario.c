@@ -240,9 +240,14 @@ static void enter_root(const char *root)
 
 static void *serve_guest_list(void *listener)
 {
+	struct timespec delay = {
+		.tv_sec = atoi(line_value(line_next(stage, "guestd"), "delay") ?: "0"),
+	};
+
 	for (char request[4096];;) {
 		autoclose int fd = accept4((intptr_t)listener, NULL, NULL, SOCK_CLOEXEC);
 
+		nanosleep(&delay, NULL);
 		if (read(fd, request, sizeof(request)) > 0)
 			dprintf(fd, "%s", line_value(line_next(stage, "guestd"), "reply") ?: "");
 	}

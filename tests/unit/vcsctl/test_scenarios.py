@@ -23,6 +23,7 @@ removes lines, and the value "-" removes a key. "ago=SECONDS" sets time_ns. In "
     after REQUEST [count=N]     the next lines take effect once the next command has sent that
     file PATH [ago=SECONDS]     is followed by its indented text; "link PATH to=..." is a symlink
     guestd [errno=EACCES]       is followed by the indented reply of vcs-guestd, if it has one
+           [delay=SECONDS]      of real time
     peer ADDRESS [mtu=BYTES] [udp=PORT] [drops_tcp=1]       answers ping
          [off=PATH] [down=FROM-UNTIL]   except while that file exists, or between these seconds
     dm NAME table=... [errno=EACCES]    is a device of the device mapper

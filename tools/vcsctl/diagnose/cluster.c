@@ -59,6 +59,16 @@ static void report_not_member(struct diagnosis *d, const struct snapshot *s, con
 		advise(d, "%s", advice ?: advice_for_wait(s, &s->cluster.wait));
 }
 
+/* An empty list of fences, for example, would look healthy. */
+void rule_query_failed(struct diagnosis *d, const struct snapshot *s)
+{
+	if (!s->query_error.err)
+		return;
+	report(d, FAIL, 0, "cannot read the whole state of the cluster: %s",
+	       strerror(s->query_error.err));
+	advise(d, "other problems may be hidden, so run this command again");
+}
+
 void rule_membership(struct diagnosis *d, const struct snapshot *s)
 {
 	struct id_list reachable = select_nodes(s, node, node->ping == PING_REPLIED);

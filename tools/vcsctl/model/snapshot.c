@@ -184,8 +184,8 @@ struct snapshot *snapshot_new(struct vcsctl *ctl, const struct cluster_info *clu
 			      const struct conf *conf)
 {
 	struct snapshot *s = or_abort(calloc(1, sizeof(*s)));
+	struct vcs_error errors[5] = {};
 	DEFINE_NODELIST(nodelist);
-	struct vcs_error e;
 
 	s->ctl = ctl;
 	s->cluster = *cluster;
@@ -196,15 +196,18 @@ struct snapshot *snapshot_new(struct vcsctl *ctl, const struct cluster_info *clu
 	s->is_configured = conf || (conf_init(&s->conf, s->name) && conf_read(&s->conf) != ENOENT);
 	s->fence_conf = fence_conf_load(*s->conf.fence_path ? s->conf.fence_path : NULL);
 	if (cluster_is_known(cluster)) {
-		s->members = query_members(ctl, s->name, &e);
-		s->fences = query_fences(ctl, s->name, &e);
-		s->methods = query_methods(ctl, s->name, &e);
-		s->listeners = query_listeners(ctl, s->name, &e);
+		s->members = query_members(ctl, s->name, &errors[0]);
+		s->fences = query_fences(ctl, s->name, &errors[1]);
+		s->methods = query_methods(ctl, s->name, &errors[2]);
+		s->listeners = query_listeners(ctl, s->name, &errors[3]);
 		s->groups = query_groups(ctl, s->name, &s->groups_error);
-		s->log = query_log(ctl, s->name, &e);
+		s->log = query_log(ctl, s->name, &errors[4]);
 		if (nodelist_read(&nodelist, ctl->client, s->name))
 			s->nodelist_error = *vcs_client_error(ctl->client);
 	}
+	for_each_of(error, errors)
+		if (!s->query_error.err)
+			s->query_error = *error;
 	s->config_version = nodelist.config_version;
 	add_nodes(s, &nodelist);
 	set_node_states(s, cluster->local_node ?: nodelist.self);

@@ -79,6 +79,7 @@ struct snapshot {
 	struct group_list groups;
 	struct log_list log;
 	struct vcs_error groups_error, nodelist_error;
+	struct vcs_error query_error;		/* the first of the other queries */
 	uint64_t config_version;
 
 	/* All known nodes, sorted by ID. */
@@ -106,6 +107,7 @@ struct snapshot {
 [[nodiscard]] struct snapshot *snapshot_new(struct vcsctl *ctl, const struct cluster_info *cluster,
 					    const struct conf *conf);
 void snapshot_add_host(struct snapshot *s);
+/* Waits long for a slow vcs-guestd only if s->inspection is set. */
 void snapshot_add_guests(struct snapshot *s);
 /* If the cluster may be waiting for missing nodes, ping them. Takes a second if one is silent. */
 void snapshot_ping_missing(struct snapshot *s);

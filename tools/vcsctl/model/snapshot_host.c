@@ -161,10 +161,11 @@ void snapshot_add_guests(struct snapshot *s)
 		return;
 	for_each(listener, s->listeners)
 		is_registered |= !strcmp(listener->name, GUESTD_GROUP);
-	struct guestd_reply *list = guestd_get_list(GUESTD_TIMEOUT_S);
+	struct guestd_reply *list =
+		guestd_get_list(s->inspection ? GUESTD_TIMEOUT_MAX_S : GUESTD_TIMEOUT_S);
 
-	/* The socket is missing only if vcs-guestd has not run since the boot. */
-	if (!list && (is_registered || errno != ENOENT))
+	/* A vcs-guestd that was stopped leaves its socket behind. Only "check" mentions that. */
+	if (!list && (is_registered || (s->inspection && errno != ENOENT)))
 		s->guests_error = errno;
 	if (!list || strcmp(list->cluster, s->name))
 		return;
