@@ -229,7 +229,7 @@ struct loop *daemon_start(void)
 	detach_and_protect();
 	loop = loop_new();
 	loop_watch(loop, &signals, fd, on_signal);
-	send_keepalive(&keepalive);
+	loop_start_timer(loop, &keepalive, 0, send_keepalive);
 	return loop;
 }
 
