@@ -41,6 +41,8 @@ hardened := -fhardened -Wno-hardened
 flags := -std=gnu23 -Wall -Wextra -Wmissing-prototypes -Werror $(hardened) -D_GNU_SOURCE \
 	-MMD -MP -I$(out)/include -I$(here) $(shell $(PKG_CONFIG) --cflags $(packages))
 # The pkg-config file of libnvme requires packages on which libnvme-dev does not depend.
+# A variable, because $(call) would split the text at its commas.
+link_hardening := -Wl,-z,relro,-z,now
 ldlibs := -pthread -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(packages)) -lnvme
 endif
 
@@ -58,7 +60,7 @@ libvcs_soname := libvcs.so.6
 objects_in = $(patsubst $(top)/%.c,$(out)/obj/%.o, \
 	$(wildcard $(top)/$(1)/*.c $(top)/$(1)/*/*.c))
 link_flags := -pie
-link = $(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) $(link_flags) -Wl,-z,relro,-z,now -o $@ \
+link = $(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) $(link_flags) $(link_hardening) -o $@ \
 	$(filter %.o,$^) $(filter %.a,$^) $(ldlibs))
 skip_notice = $(if $(filter install,$(MAKECMDGOALS)),,echo "skipping $(1):" \
 	"the $(2) headers are missing; run scripts/deps $(2) to install them")
