@@ -60,6 +60,8 @@ int main(int argc, char **argv)
 	const char *node = (test || validate) && *operands ? *operands++ : NULL;
 	char error[CONFIG_ERROR_MAX];
 
+	if (test && validate)
+		daemon_usage_error("-t and -n cannot be combined");
 	if (*operands)
 		daemon_usage_error("unexpected argument \"%s\"", *operands);
 	fenced.path = make_absolute_path(fenced.path);

@@ -4,7 +4,6 @@
  * the nodes in fence.conf, and any other nodes in the cluster files of the same directory.
  */
 #include <err.h>
-#include "lib/cluster/conf.h"
 #include "lib/cluster/node_label.h"
 #include "lib/sys/file.h"
 #include "lib/sys/strbuf.h"
@@ -18,7 +17,7 @@ struct test_targets {
 	struct target **targets;
 	size_t nr;
 	const struct target *validated;	/* the target that validate_target() is checking */
-	bool incomplete;	/* a cluster file cannot be read */
+	bool incomplete;	/* a cluster file has a syntax error */
 	bool failed;		/* a device has failed its query */
 };
 
@@ -105,21 +104,46 @@ static void add_test_target(struct test_targets *list, const char *cluster, uint
 	*array_add(list->targets, list->nr) = target;
 }
 
+/* conf_read() would refuse the other files of the directory, so only the sections are read. */
+struct cluster_file {
+	/* This field must be first, so that the parser callback can cast it to this struct. */
+	struct ini_file ini;
+	struct test_targets *list;
+	char cluster[VCS_NAME_MAX + 1];
+};
+
+static int on_cluster_file_section(struct ini_file *ini, const char *section)
+{
+	struct cluster_file *file = (struct cluster_file *)ini;
+	const struct config *config = file->list->config;
+	uint32_t nodeid = ini_file_section_nodeid(section);
+
+	if (nodeid && !config_find_section(config, file->cluster, nodeid) &&
+	    !config_find_section(config, NULL, nodeid))
+		add_test_target(file->list, file->cluster, nodeid);
+	return 0;
+}
+
 /* Adds each node that is in the cluster file @path but has no section in fence.conf. */
 static void add_test_targets_from_file(struct test_targets *list, const char *path)
 {
-	DEFINE_CONF(conf);
+	auto_release(fclose) FILE *stream = fopen(path, "re");
+	struct cluster_file file = {
+		.ini.name = path,
+		.ini.file = stream,
+		.ini.sections = "[cluster] and [node N]",
+		.ini.on_section = on_cluster_file_section,
+		.list = list,
+	};
+	const char *name = basename(path);
 
-	if (!conf_init(&conf, path) || !config_serves_cluster(list->config, conf.cluster))
-		return;
-	if (conf_read(&conf)) {
-		warnx("%s; the nodes in this file might be skipped", conf.error);
+	snprintf(file.cluster, sizeof(file.cluster), "%.*s", (int)(strlen(name) - strlen(".conf")),
+		 name);
+	if (stream && config_serves_cluster(list->config, file.cluster) &&
+	    ini_file_read(&file.ini)) {
+		warnx("%s; some nodes in this file might be skipped", file.ini.error);
 		list->incomplete = true;
 	}
-	conf_for_each_node(node, &conf)
-		if (!config_find_section(list->config, conf.cluster, node->nodeid) &&
-		    !config_find_section(list->config, NULL, node->nodeid))
-			add_test_target(list, conf.cluster, node->nodeid);
 }
 
 static void warn_if_default_device_unusable(const struct config *config)

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "vcs-fenced/fenced.h"
@@ -415,6 +416,13 @@ static void relative_config_path_still_works_after_chdir(void **state)
 	unlink(name);
 }
 
+static void passwords_cannot_reach_a_core_dump(void **state)
+{
+	prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
+	config_free(parse_or_fail(NODE));
+	assert_int_equal(prctl(PR_GET_DUMPABLE, 0, 0, 0, 0), 0);
+}
+
 static void defaults_apply_to_named_devices(void **state)
 {
 	struct config *config =
@@ -447,6 +455,7 @@ int main(void)
 		cmocka_unit_test(insecure_or_non_regular_file_is_refused),
 		cmocka_unit_test(every_directory_and_link_on_the_way_is_checked),
 		cmocka_unit_test(relative_config_path_still_works_after_chdir),
+		cmocka_unit_test(passwords_cannot_reach_a_core_dump),
 		cmocka_unit_test(defaults_apply_to_named_devices),
 	};
 

@@ -90,6 +90,18 @@ def test_nodes_are_shown_and_selected_by_name(shell, configure, write):
     assert shell(f'{CHECK} 3').startswith('node 3: ')
 
 
+def test_only_the_sections_of_other_files_matter(shell, configure, write):
+    configure('exit 0', '[default]\nagent={agent}\n')
+    write('alpha.conf', '[node 4]\n')
+    write('unrelated.conf', '[colors]\nsky = blue\n')
+    assert 'node 4: ' in shell(f'chmod g+w alpha.conf; {CHECK}')
+
+
+def test_querying_and_validating_exclude_each_other(shell, configure):
+    configure('exit 0', '[node 1]\nagent={agent}\n')
+    assert 'cannot be combined' in shell(f'{CHECK} -n', status=2)
+
+
 def test_overlapping_lists_of_plugs_are_reported(shell, configure):
     configure('exit 0', '[default]\nagent={agent}\n[node 1]\nplug=7,8\n[node 2]\nplug=9, 8\n'
                         '[node 3]\nplug=78\n')

@@ -2,6 +2,7 @@
 /* Parser for /etc/vcs/fence.conf. Unknown keys, duplicates and invalid values are errors. */
 #include <fcntl.h>
 #include <linux/vcs.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include "lib/sys/text.h"
 #include "conf.h"
@@ -361,6 +362,8 @@ struct config *config_parse(FILE *file, const char *name, char *error)
 		.config = config,
 	};
 
+	/* The passwords must not reach a core dump. */
+	prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 	config->parallel = CONFIG_UNSET;
 	section_init(&config->defaults, 0);
 	if (!ini_file_read(&p.file) && !check_config(&p))
