@@ -8,8 +8,10 @@
 
 static json_t *user_data_get(const struct nodelist *nodelist, uint32_t nodeid, const char *key)
 {
-	autofree char *id = format("%u", nodeid);
+	char id[16];
 
+	/* Daemons read the nodelist, and format() would end them without memory. */
+	snprintf(id, sizeof(id), "%u", nodeid);
 	return json_object_get(json_object_get(nodelist->user_data, id), key);
 }
 
