@@ -12,7 +12,7 @@
 #define BLANKS		" \t\r\n"
 #define MISSING \
 	"No such file; copy it from another node, or create one with \"vcsctl cluster create\""
-#define EXPOSED \
+#define TOO_OPEN \
 	"accessible by other users; chmod it to 600, and change the key if it may have leaked"
 
 static bool decode(const char *bytes, size_t len, unsigned char *key)
@@ -50,7 +50,7 @@ static const char *read_key(const char *path, unsigned char *key)
 	if (!S_ISREG(st.st_mode))
 		return "not a regular file";
 	if (st.st_mode & 077)
-		return EXPOSED;
+		return TOO_OPEN;
 	if (st.st_uid && st.st_uid != geteuid())
 		return "owned by another user; chown it to root";
 	ssize_t len = read(fd, bytes, sizeof(bytes));
