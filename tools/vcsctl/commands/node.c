@@ -287,11 +287,9 @@ static void print_settings(const struct change *change, const struct wanted *wan
 	if (node->links->family)
 		printf("%s will use address %s the next time it joins.\n", label,
 		       link_addr_format(node->links).text);
-	if (node->links->family && node_is_in_view(change, node->nodeid)) {
-		printf("On that node: unmount GFS2, stop vcs@%s, change the address, and start the\n",
-		       change->cluster);
-		puts("service again.");
-	}
+	if (node->links->family && node_is_in_view(change, node->nodeid))
+		printf("On that node: unmount GFS2, stop vcs@%s, change the address, %s\n",
+		       change->cluster, "and start the\nservice again.");
 	change_report_offline_nodes(change, 0);
 }
 

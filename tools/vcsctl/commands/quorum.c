@@ -188,10 +188,10 @@ static void print_removal(const struct change *change, const struct node_set *no
 		       "  rm " CONF_DIR "/%s.*\n",
 		       "On each removed host, delete the cluster filesystems from /etc/fstab, and run:",
 		       cluster, cluster, cluster);
-	if (!change->conf.no_key) {
-		printf("Removed hosts still know the cluster key. To replace the key, run on this node:\n");
-		printf("  vcsctl key rotate %s\n", cluster);
-	}
+	if (!change->conf.no_key)
+		printf("%s\n  vcsctl key rotate %s\n",
+		       "Removed hosts still know the cluster key. To replace the key, run on this node:",
+		       cluster);
 	if (change->nodelist.two_node)
 		puts("Two nodes remain; either may continue alone after fencing the other.");
 }
