@@ -29,7 +29,7 @@ ifeq ($(filter clean uninstall,$(MAKECMDGOALS)),)
 if_installed = $(shell $(PKG_CONFIG) --exists $(1) && echo $(1))
 has_corosync := $(call if_installed,libcpg libquorum libcmap libcfg)
 has_libvirt := $(call if_installed,libvirt libxml-2.0)
-packages := libnl-3.0 libnl-genl-3.0 libnl-route-3.0 jansson expat libkmod libsystemd \
+packages := libnl-3.0 libnl-genl-3.0 jansson expat libkmod libsystemd \
 	mount smartcols zlib $(has_corosync) $(has_libvirt)
 cc_major := $(firstword $(subst ., ,$(shell $(CC) -dumpversion)))
 ifneq ($(shell [ 0$(cc_major) -ge 16 ] && echo ok),ok)
