@@ -163,8 +163,13 @@ static int load_state(struct override *o, const uint32_t *nodeids, size_t nr)
 
 	o->several_clusters = clusters.nr > 1;
 	snapshot->cluster = query_cluster(o->ctl, name, &e);
-	snapshot->members = query_members(o->ctl, name, &e);
-	snapshot->groups = query_groups(o->ctl, name, &e);
+	/* A list that is empty because of an error would pass the checks. */
+	if (e.err && e.err != ENOENT && e.err != ENOPROTOOPT)
+		return vcsctl_fail_error(&e);
+	if (cluster_is_known(&snapshot->cluster)) {
+		snapshot->members = query_members(o->ctl, name, NULL);
+		snapshot->groups = query_groups(o->ctl, name, NULL);
+	}
 	dlm_reports_walk(add_dlm_report, snapshot);
 	if (o->ctl->client)
 		nodelist_read(&nodelist, o->ctl->client, name);
