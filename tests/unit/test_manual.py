@@ -53,7 +53,7 @@ def test_every_option_is_documented(files, pattern, page):
 
 
 def test_every_daemon_option_is_documented():
-    pattern = r'\{ "([\w-]+)", (?:\w+_argument|\'\w\', \.|0, \.)'
+    pattern = r'\{ "([\w-]+)", (?:\'\w\', )?\.(?:flag|value) '
     options = {path.name: find_names(f'tools/{path.name}/main.c', pattern)
                for path in support.TOP.glob('tools/vcs-*d')}
     assert 'trust-lio' in options['vcs-pathd']
