@@ -40,9 +40,9 @@ endif
 hardened := -fhardened -Wno-hardened
 flags := -std=gnu23 -Wall -Wextra -Wmissing-prototypes -Werror $(hardened) -D_GNU_SOURCE \
 	-MMD -MP -I$(out)/include -I$(here) $(shell $(PKG_CONFIG) --cflags $(packages))
-# The pkg-config file of libnvme requires packages on which libnvme-dev does not depend.
 # A variable, because $(call) would split the text at its commas.
 link_hardening := -Wl,-z,relro,-z,now
+# The pkg-config file of libnvme requires packages on which libnvme-dev does not depend.
 ldlibs := -pthread -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(packages)) -lnvme
 endif
 

@@ -90,7 +90,7 @@ def test_userspace_has_no_clang_warnings(tree=TOP):
         special[name] = ['-Itests/unit', '-Wno-unused-parameter', *default]
     assert_no_findings(run_checkers(tree, *(
         ['clang-22', '-std=gnu11', '-O1', '-Wall', '-Wextra', '-fsyntax-only', name,
-         *special.get(name, [f'-I{os.path.dirname(name)}/..', *default])]
+         *special.get(name, [f'-iquote{os.path.dirname(name)}/..', *default])]
         # The programs in tests/stored are compiled against earlier releases.
         for name in tracked_files(tree, '*.c', ':!tests/stored')
         if is_userspace(tree, name) or name.startswith('cman_plugin/proto/'))))
