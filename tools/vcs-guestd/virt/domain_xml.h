@@ -9,7 +9,8 @@
 /* Returns NULL if @text is not well-formed. */
 [[nodiscard]] xmlDoc *xml_parse(const char *text);
 DEFINE_RELEASE(xmlDoc *, xmlFreeDoc)
-#define DEFINE_XML(doc, text)	auto_release(xmlFreeDoc) xmlDoc *(doc) = xml_parse(text)
+#define DEFINE_XML(doc, text) \
+	xmlDocPtr doc __attribute__((cleanup(release_by_xmlFreeDoc))) = xml_parse(text)
 /* Returns the text of @doc, or NULL. */
 [[nodiscard]] char *xml_serialize(xmlDoc *doc);
 
