@@ -569,7 +569,7 @@ def count_reclaimed_pages(host):
 
 
 @pytest.mark.release
-@pytest.mark.lab(mode='qemu')
+@pytest.mark.lab(mode='qemu', memory=384)
 def test_daemon_takes_no_page_fault_under_memory_pressure(lab):
     cluster = Cluster(lab).start()
     before = {}
