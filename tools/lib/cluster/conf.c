@@ -325,11 +325,6 @@ int conf_read(struct conf *conf)
 	return parse_stream(conf, file);
 }
 
-bool conf_name_is_reserved(const char *name)
-{
-	return !strcmp(name, "fence");
-}
-
 bool conf_init(struct conf *conf, const char *name)
 {
 	autofree char *path = format(strchr(name, '/') ? "%s" : CONF_DIR "/%s" SUFFIX, name);

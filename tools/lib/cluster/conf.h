@@ -51,8 +51,6 @@ struct conf {
 #define conf_for_each_option(option, conf) \
 	for_each_in(option, (conf)->options, (conf)->nr_options)
 
-/* True for "fence", because fence.conf is for vcs-fenced. */
-bool conf_name_is_reserved(const char *name);
 /*
  * Set the cluster name and the paths, and clear the rest. @name is a cluster name, or a path that
  * ends in /NAME.conf. Returns false, with a message in conf->error, for anything else.

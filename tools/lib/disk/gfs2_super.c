@@ -9,7 +9,7 @@
 
 #define SUPERBLOCK_OFFSET	(GFS2_SB_ADDR * GFS2_BASIC_BLOCK)
 
-static_assert(SUPERBLOCK_OFFSET / DISK_ALIGN - DISK_BLOCK_SUPER == 0);
+static_assert(SUPERBLOCK_OFFSET - DISK_BLOCK_SUPER * DISK_ALIGN == 0);
 
 bool gfs2_super_read_disk(struct disk *disk, struct gfs2_super *super)
 {

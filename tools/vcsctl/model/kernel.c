@@ -52,11 +52,6 @@ void vcsctl_save_attr_text(enum vcs_attr attr, const char *text)
 	snprintf(attr_texts[attr], sizeof(*attr_texts), "%s", text ?: "");
 }
 
-const char *vcsctl_saved_attr_text(enum vcs_attr attr)
-{
-	return attr_texts[attr];
-}
-
 void vcsctl_put_string(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
 {
 	vcsctl_save_attr_text(attr, text);

@@ -12,7 +12,6 @@ int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e);
 void vcsctl_begin_request(struct vcsctl *ctl, enum vcs_cmd cmd);
 /* Remember @text, the user's value for @attr, in case the kernel rejects that attribute. */
 void vcsctl_save_attr_text(enum vcs_attr attr, const char *text);
-const char *vcsctl_saved_attr_text(enum vcs_attr attr);
 /* These add an attribute to the request, and remember @text or @label. */
 void vcsctl_put_string(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
 /* Get @label before vcsctl_begin_request(), because node_label() may send its own request. */

@@ -143,18 +143,6 @@ bool query_is_quorate(struct vcsctl *ctl, const char *cluster)
 	return query_cluster(ctl, cluster, &(struct vcs_error){}).quorate;
 }
 
-bool query_is_joined(struct vcsctl *ctl, const char *cluster)
-{
-	return query_cluster(ctl, cluster, &(struct vcs_error){}).state != VCS_CLUSTER_LEFT;
-}
-
-bool query_has_method(struct vcsctl *ctl, const char *cluster, const char *method)
-{
-	autofree struct method_list methods = query_methods(ctl, cluster, &(struct vcs_error){});
-
-	return find_method(methods, method);
-}
-
 struct member_info query_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	autofree struct member_list members = query_members(ctl, cluster, NULL);

@@ -55,10 +55,8 @@ struct provider_list query_providers(struct vcsctl *ctl, struct vcs_error *e);
 /* For a callback of vcs_client_dispatch(). Returns false unless @message is an event. */
 bool event_parse(struct vcsctl *ctl, const struct vcs_message *message, struct event_info *event);
 
-/* The next three count a failed query as "no". */
+/* Counts a failed query as "no". */
 bool query_is_quorate(struct vcsctl *ctl, const char *cluster);
-bool query_has_method(struct vcsctl *ctl, const char *cluster, const char *method);
-bool query_is_joined(struct vcsctl *ctl, const char *cluster);
 /* Exits if the query fails. If the node is not in the view, the result has the @nodeid 0. */
 struct member_info query_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /*
